@@ -27,6 +27,7 @@ import io.millrace.cli.queue.QueueCommand;
 import io.millrace.cli.quota.QuotaCommand;
 import io.millrace.cli.record.ConsumeCommand;
 import io.millrace.cli.record.ProduceCommand;
+import io.millrace.cli.record.SearchCommand;
 import io.millrace.cli.record.TailCommand;
 import io.millrace.cli.record.WorkCommand;
 import io.millrace.cli.topic.TopicCommand;
@@ -51,6 +52,7 @@ import picocli.CommandLine.Spec;
             ProduceCommand.class,
             ConsumeCommand.class,
             TailCommand.class,
+            SearchCommand.class,
             GroupCommand.class,
             QueueCommand.class,
             TransactionCommand.class,

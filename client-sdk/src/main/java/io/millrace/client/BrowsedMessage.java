@@ -3,7 +3,7 @@ package io.millrace.client;
 import java.time.Instant;
 
 /**
- * A requeued or dead-lettered message.
+ * A message of a queue, with its state.
  *
  * @param state {@code waiting}, {@code leased}, {@code dead} or {@code expired}
  * @param ended how its last lease ended: {@code released}, {@code failed}, {@code rejected}, {@code timed_out} or

@@ -10,6 +10,8 @@ import io.millrace.v1.PauseGroupRequest;
 import io.millrace.v1.ResetGroupRequest;
 import io.millrace.v1.ResumeGroupRequest;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 
 /**
@@ -41,6 +43,39 @@ public final class Groups {
         var response = brokers.call(Unary.LIST_GROUPS, ListGroupsRequest.getDefaultInstance());
         return new Listing(
                 response.getGroupsList().stream().map(GroupWire::summary).toList(), response.getProblemsList());
+    }
+
+    /** The lag of a group on a topic: its uncommitted records, and the age of the oldest. */
+    public record Lag(String group, String topic, long records, long millis) {}
+
+    /** The lag of all groups. If there are problems, groups are missing. */
+    public record Lags(List<Lag> lags, List<String> problems) {
+        public Lags {
+            lags = List.copyOf(lags);
+            problems = List.copyOf(problems);
+        }
+    }
+
+    /** Returns the lag of each group on each of its topics, the largest first. */
+    public Lags lags() {
+        var response = brokers.call(
+                Unary.LIST_GROUPS,
+                ListGroupsRequest.newBuilder().setWithLag(true).build());
+        List<Lag> lags = new ArrayList<>();
+        List<String> problems = new ArrayList<>(response.getProblemsList());
+        for (var group : response.getGroupsList()) {
+            if (!group.hasLag()) {
+                problems.add(
+                        "The lag of group " + group.getName()
+                                + " is unknown: a broker did not respond in time, or runs an older release. Describe the group instead.");
+            }
+            group.getLag()
+                    .getTopicsList()
+                    .forEach(one ->
+                            lags.add(new Lag(group.getName(), one.getTopic(), one.getRecords(), one.getMillis())));
+        }
+        lags.sort(Comparator.comparingLong(Lag::records).reversed());
+        return new Lags(lags, problems);
     }
 
     /** Returns the members, the partitions and the lag of a group. */

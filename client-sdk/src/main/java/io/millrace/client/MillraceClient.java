@@ -206,6 +206,11 @@ public final class MillraceClient implements AutoCloseable {
         return new SubscriptionBuilder(this, topics);
     }
 
+    /** Starts building a search for records of a topic. */
+    public SearchBuilder search(String topic) {
+        return new SearchBuilder(cluster, topic);
+    }
+
     Interceptors interceptors() {
         return interceptors;
     }

@@ -109,7 +109,7 @@ public final class QueueWorker implements AutoCloseable {
                 wire.getLastReason());
     }
 
-    private static Header header(RecordHeader wire) {
+    static Header header(RecordHeader wire) {
         byte @Nullable [] value = wire.hasValue() ? wire.getValue().toByteArray() : null;
         return new Header(wire.getKey(), value);
     }

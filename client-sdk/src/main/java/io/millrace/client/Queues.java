@@ -224,6 +224,11 @@ public final class Queues {
                         .build());
     }
 
+    /** Returns the API for the messages and consumers of a queue. */
+    public QueueInspector inspect(String queue) {
+        return new QueueInspector(brokers, queue);
+    }
+
     /** Returns up to {@code limit} dead-lettered and expired messages from all partitions, with their content. */
     public List<BrowsedMessage> dead(String queue, int limit) {
         return browse(queue, true, limit);
@@ -260,7 +265,7 @@ public final class Queues {
         return found;
     }
 
-    private static BrowsedMessage browsed(String topic, io.millrace.v1.BrowsedMessage wire) {
+    static BrowsedMessage browsed(String topic, io.millrace.v1.BrowsedMessage wire) {
         return new BrowsedMessage(
                 word(wire.getState().name(), "MESSAGE_"),
                 word(wire.getEnded().name(), "LEASE_"),

@@ -4,13 +4,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.linesOf;
 
 import io.millrace.client.Admin;
+import io.millrace.client.ClientConfig;
+import io.millrace.client.MessagePage;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
+import io.millrace.client.OffsetRange;
 import io.millrace.client.Placement;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueInspector;
+import io.millrace.client.QueueSettings;
 import io.millrace.client.TopicDescription;
+import io.millrace.error.ErrorCode;
 import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Workload;
@@ -107,6 +114,9 @@ class UpgradeIT {
             System.out.printf(
                     "upgrade: %s: broker %d stopped in %d ms, longest gap %d ms%n", name, id, stop.toMillis(), gap);
             cluster.ids().forEach(broker -> createAndDeleteTopic(cluster.bootstrap(broker)));
+            if (name.equals("upgrade")) {
+                cluster.ids().forEach(broker -> inspect(cluster.bootstrap(broker), broker <= id));
+            }
         }
         System.out.printf("upgrade: %s of all at %d records/s: longest gap %d ms%n", name, RATE, longest);
         return transferred;
@@ -117,6 +127,45 @@ class UpgradeIT {
         return linesOf(cluster.log(id), StandardCharsets.UTF_8).stream()
                 .filter(TRANSFER.asPredicate())
                 .count();
+    }
+
+    /** An upgraded broker searches at older leaders too. Other inspections are right, or name the older release. */
+    private static void inspect(String bootstrap, boolean isUpgraded) {
+        try (MillraceClient client = Millrace.connect(
+                ClientConfig.builder().bootstrap(bootstrap).forward(true).build())) {
+            client.queues().createIfAbsent("q", "t", true, QueueSettings.DEFAULT);
+            QueueInspector queue = client.queues().inspect("q");
+            for (int number = 0; number < PARTITIONS; number++) {
+                List<OffsetRange> first = List.of(OffsetRange.of(number, 0));
+                MessagePage.Position start = new MessagePage.Position(number, 0);
+                assertThat(isSupported(() -> assertThat(client.search("t")
+                                                .ranges(first)
+                                                .run(record -> {})
+                                                .scannedOffsets())
+                                        .isOne())
+                                || !isUpgraded)
+                        .isTrue();
+                isSupported(() -> assertThat(queue.browse(QueueInspector.View.READY, start, 1)
+                                .messages())
+                        .hasSize(1));
+                isSupported(() -> assertThat(queue.resolve(
+                                        QueueInspector.Action.RETURN, new QueueInspector.Selection(first, null, null))
+                                .skipped())
+                        .isOne());
+            }
+            isSupported(() ->
+                    assertThat(queue.consumers().problems()).allMatch(problem -> problem.contains("older release")));
+        }
+    }
+
+    private static boolean isSupported(Runnable check) {
+        try {
+            check.run();
+            return true;
+        } catch (MillraceException e) {
+            assertThat(e.code()).as(e.getMessage()).isEqualTo(ErrorCode.UNSUPPORTED_VERSION);
+            return false;
+        }
     }
 
     /** A topic is usable when its creation is answered, whichever releases the brokers run. */

@@ -5,6 +5,8 @@ package io.millrace.management;
  *
  * @param leader the broker that leads the queue's first partition
  * @param delivered includes redeliveries
+ * @param dead the dead and expired messages that the queue keeps
+ * @param oldestMillis the age of the oldest unfinished message; 0 if none is ready or unacked
  */
 public record QueueStatistics(
         int leader,
@@ -14,9 +16,11 @@ public record QueueStatistics(
         Rate published,
         Rate delivered,
         Rate redelivered,
-        Rate acked) {
+        Rate acked,
+        long dead,
+        long oldestMillis) {
     public static final QueueStatistics ZERO =
-            new QueueStatistics(0, 0, 0, 0, Rate.ZERO, Rate.ZERO, Rate.ZERO, Rate.ZERO);
+            new QueueStatistics(0, 0, 0, 0, Rate.ZERO, Rate.ZERO, Rate.ZERO, Rate.ZERO, 0, 0);
 
     /** Returns the sum of two queues, with the leader of this one. */
     public QueueStatistics plus(QueueStatistics other) {
@@ -28,7 +32,9 @@ public record QueueStatistics(
                 published.plus(other.published),
                 delivered.plus(other.delivered),
                 redelivered.plus(other.redelivered),
-                acked.plus(other.acked));
+                acked.plus(other.acked),
+                dead + other.dead,
+                Math.max(oldestMillis, other.oldestMillis));
     }
 
     /** A counter of messages or bytes, and how fast it has recently grown. */

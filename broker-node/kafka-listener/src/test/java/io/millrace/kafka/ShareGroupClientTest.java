@@ -1,5 +1,7 @@
 package io.millrace.kafka;
 
+import io.millrace.v1.QueueServiceGrpc;
+import io.millrace.v1.ListConsumersRequest;
 import static io.millrace.kafka.ShareClients.commit;
 import static io.millrace.kafka.ShareClients.poll;
 import static io.millrace.kafka.ShareClients.take;
@@ -91,6 +93,13 @@ class ShareGroupClientTest {
                         assertThat(one.groupState()).contains(GroupState.STABLE);
                     });
 
+            var request = ListConsumersRequest.newBuilder().setQueue(queuesOf(group).get(0).queue().name()).build();
+            assertThat(QueueServiceGrpc.newBlockingStub(broker.broker().channel()).listConsumers(request).getConsumersList())
+                    .anySatisfy(one -> {
+                        assertThat(one.getUnacked()).isGreaterThanOrEqualTo(held.size());
+                        assertThat(one.getClient().getProtocol()).isEqualTo("kafka");
+                        assertThat(one.getClient().getConnectionId()).isNotEmpty();
+                    });
             commit(first, held, ACCEPT);
             // Either consumer may have fetched records ahead.
             await().atMost(PATIENCE).pollInSameThread().until(() -> {

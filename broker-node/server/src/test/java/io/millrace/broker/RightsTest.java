@@ -103,6 +103,7 @@ final class RightsTest {
         all.put("MoveTopic", "{topic: 'NAME', shard: 1}");
         all.put("Fetch", "{parts: [{topic: 'NAME'}]}");
         all.put("Subscribe", "{topic: 'NAME'}");
+        all.put("Search", "{topic: 'NAME'}");
         all.put("ListOffsets", "{queries: [{topic: 'NAME'}]}");
         all.put("Join", "{hello: {group: 'NAME', member_id: " + ID + ", topics: ['NAME']}}");
         all.put("DescribeGroup", "{group: 'NAME'}");
@@ -122,6 +123,8 @@ final class RightsTest {
         all.put("AlterQueue", "{queue: 'NAME'}");
         all.put("DeleteQueue", "{queue: 'NAME'}");
         all.put("BrowseQueue", "{queue: 'NAME'}");
+        all.put("ListConsumers", "{queue: 'NAME'}");
+        all.put("ResolveDeadMessages", "{queue: 'NAME', action: 'DEAD_RETURN'}");
         all.put("RedriveQueue", "{queue: 'NAME'}");
         all.put("RewindQueue", "{queue: 'NAME', point: {start: true}}");
         all.put("PurgeQueue", "{queue: 'NAME'}");

@@ -3,6 +3,7 @@ package io.millrace.cli.command;
 import io.millrace.client.StartAt;
 import io.millrace.text.TimeParser;
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneId;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,12 @@ public final class ZoneOption {
 
     /** @throws IllegalArgumentException with a sentence that names the expected form */
     public StartAt place(String text) {
-        return StartPoint.parse(text, time -> new TimeParser(zone).parse(time, clock.instant()));
+        return StartPoint.parse(text, this::time);
+    }
+
+    /** Parses a time, and fails as {@link #place} does. */
+    public Instant time(String text) {
+        return new TimeParser(zone).parse(text, clock.instant());
     }
 
     /** As {@link #place}, for operations that cannot be undone: the unit of a number is not guessed. */

@@ -2,33 +2,63 @@ package io.millrace.cli.queue;
 
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
+import io.millrace.cli.command.RangeOption;
+import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Legible;
+import io.millrace.cli.output.RecordJson;
 import io.millrace.cli.output.Table;
 import io.millrace.client.BrowsedMessage;
+import io.millrace.client.MessagePage;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.OffsetRange;
+import io.millrace.client.QueueConsumers;
+import io.millrace.client.QueueInspector.View;
+import io.millrace.client.QueueMessage;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "browse",
-        header = "List a queue's failed messages, with the reason for each failure.",
-        description = "Lists the messages that are waiting for a retry or, with --dead, the dead and expired"
-                + " messages. Does not change the queue. JSON and YAML output includes the content, and the decoded"
-                + " properties and headers of AMQP messages.",
+        header = "List a queue's messages without consuming them.",
+        description =
+                "By default, lists the messages that are waiting for a retry. JSON and YAML output includes the content, and the decoded properties and headers of AMQP messages.",
         footer = {
             "",
             "Examples:",
-            "  millrace queue browse emails",
+            "  millrace queue browse emails --ready",
             "  millrace queue browse emails --dead --max 1000 -o json"
         })
 final class QueueBrowseCommand extends ListingCommand {
+    private static final int PREVIEW_LENGTH = 40;
+
     @Parameters(paramLabel = "QUEUE", description = "Queue name.")
     private String name = "";
 
     @Option(names = "--dead", description = "List dead and expired messages instead.")
     private boolean dead;
+
+    @Option(names = "--ready", description = "List the messages that wait for a consumer.")
+    private boolean ready;
+
+    @Option(names = "--unacked", description = "List the messages that consumers hold.")
+    private boolean unacked;
+
+    @Option(names = "--delayed", description = "List the messages that are not due yet.")
+    private boolean delayed;
+
+    @Option(
+            names = "--from",
+            paramLabel = "PARTITION:OFFSET",
+            converter = RangeOption.Converter.class,
+            description = "Start at this message, and continue with the following partitions.")
+    private @Nullable OffsetRange from;
 
     @Option(
             names = {"-n", "--max"},
@@ -39,15 +69,90 @@ final class QueueBrowseCommand extends ListingCommand {
     @Override
     protected void check() {
         rejectIf(max < 1, "--max must be 1 or more, not " + max);
+        long views =
+                Stream.of(dead, ready, unacked, delayed).filter(isSet -> isSet).count();
+        rejectIf(views > 1 || (views == 0 && from != null), "specify one of --ready, --unacked, --delayed and --dead");
     }
 
     @Override
     protected ExitCode run(MillraceClient client) {
-        List<BrowsedMessage> messages =
-                dead ? client.queues().dead(name, max) : client.queues().returned(name, max);
+        if (ready || unacked || delayed) {
+            printPending(page(client, ready ? View.READY : unacked ? View.UNACKED : View.DELAYED));
+        } else if (from != null) {
+            printFailed(page(client, View.DEAD).stream()
+                    .map(MessagePage.Entry::browsed)
+                    .toList());
+        } else {
+            printFailed(dead ? client.queues().dead(name, max) : client.queues().returned(name, max));
+        }
+        return ExitCode.OK;
+    }
+
+    private List<MessagePage.Entry> page(MillraceClient client, View view) {
+        MessagePage.Position start =
+                from == null ? MessagePage.Position.START : new MessagePage.Position(from.partition(), from.from());
+        MessagePage page = client.queues().inspect(name).browse(view, start, max);
+        MessagePage.Position next = page.next();
+        if (next != null) {
+            printError("For the next page, use --from " + next.partition() + ":" + next.offset());
+        }
+        return page.messages();
+    }
+
+    private void printPending(List<MessagePage.Entry> messages) {
+        if (isForScripts()) {
+            printValue(messages.stream().map(QueueBrowseCommand::fields).toList());
+            return;
+        }
+        Table table = new Table(">PARTITION", ">OFFSET", ">ATTEMPTS", "KEY", "PUBLISHED", "VALUE", "DETAIL");
+        for (MessagePage.Entry one : messages) {
+            QueueMessage message = one.browsed().message();
+            table.row(
+                    message.partition(),
+                    message.offset(),
+                    message.attempt(),
+                    preview(message.key()),
+                    Instant.ofEpochMilli(message.timestampMillis()),
+                    preview(message.value()),
+                    detail(one));
+        }
+        print(table);
+    }
+
+    /** Extends the object that is printed for a failed message. */
+    private static Map<String, @Nullable Object> fields(MessagePage.Entry entry) {
+        Map<String, @Nullable Object> fields = RecordJson.fields(entry.browsed());
+        fields.putAll(RecordJson.fields(entry));
+        fields.remove("browsed");
+        return fields;
+    }
+
+    private static String preview(byte @Nullable [] bytes) {
+        String text = bytes == null ? "-" : Legible.text(bytes);
+        return text.codePointCount(0, text.length()) <= PREVIEW_LENGTH
+                ? text
+                : text.substring(0, text.offsetByCodePoints(0, PREVIEW_LENGTH)) + "...";
+    }
+
+    private String detail(MessagePage.Entry entry) {
+        if (unacked) {
+            QueueConsumers.Client holder = entry.holder();
+            return "held for " + Figures.duration(Duration.ofMillis(entry.unackedMillis()))
+                    + (holder == null ? "" : " by connection " + holder.connectionId());
+        }
+        if (delayed) {
+            return "due at " + entry.browsed().dueAt();
+        }
+        return entry.deaths().stream()
+                .findFirst()
+                .map(death -> "from " + death.queue() + ": " + death.reason())
+                .orElse(entry.browsed().message().lastReason());
+    }
+
+    private void printFailed(List<BrowsedMessage> messages) {
         if (isForScripts()) {
             printValue(messages);
-            return ExitCode.OK;
+            return;
         }
         Table table = new Table(">PARTITION", ">OFFSET", "STATE", ">ATTEMPTS", ">FAILURES", "KEY", "SINCE", "REASON");
         for (BrowsedMessage one : messages) {
@@ -66,6 +171,5 @@ final class QueueBrowseCommand extends ListingCommand {
                             : one.message().lastReason());
         }
         print(table);
-        return ExitCode.OK;
     }
 }

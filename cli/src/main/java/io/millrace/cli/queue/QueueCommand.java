@@ -10,12 +10,16 @@ import picocli.CommandLine.Command;
         subcommands = {
             QueueCreateCommand.class,
             QueueDeclareCommand.class,
+            QueueAlterCommand.class,
             QueueListCommand.class,
             QueueStatsCommand.class,
             QueueDescribeCommand.class,
             QueueExplainCommand.class,
+            QueueConsumersCommand.class,
             QueueBrowseCommand.class,
             QueueGetCommand.class,
+            QueueDeadCommand.class,
+            QueueReturnCommand.class,
             QueueRedriveCommand.class,
             QueueRewindCommand.class,
             QueuePurgeCommand.class,
@@ -39,7 +43,8 @@ import picocli.CommandLine.Command;
         })
 public final class QueueCommand extends CommandGroup {
     public QueueCommand() {
-        super("missing subcommand: expected create, declare, list, stats, describe, explain, browse, get, redrive,"
-                + " rewind, purge, park, unpark, postpone, pause, resume or delete");
+        super(
+                "missing subcommand: expected create, declare, alter, list, stats, describe, explain, consumers,"
+                        + " browse, get, dead, return, redrive, rewind, purge, park, unpark, postpone, pause, resume or delete");
     }
 }

@@ -9,6 +9,7 @@ import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
 import io.millrace.management.QueueStatistics;
 import io.millrace.management.QueueStatus;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -51,12 +52,22 @@ final class QueueStatsCommand extends ListingCommand {
 
     private static Table table(List<QueueStatus> queues) {
         Table table = new Table(
-                "QUEUE", ">LEADER", ">READY", ">UNACKED", ">CONSUMERS", ">IN/S", ">OUT/S", ">ACKS/S", "ARGUMENTS");
+                "QUEUE",
+                ">LEADER",
+                ">READY",
+                ">UNACKED",
+                ">CONSUMERS",
+                ">IN/S",
+                ">OUT/S",
+                ">ACKS/S",
+                ">DEAD",
+                ">OLDEST",
+                "ARGUMENTS");
         for (QueueStatus status : queues) {
             String arguments = Words.json(status.queue().arguments());
             QueueStatistics now = status.statistics();
             if (now == null) {
-                table.row(status.queue().name(), "-", "-", "-", "-", "-", "-", "-", arguments);
+                table.row(status.queue().name(), "-", "-", "-", "-", "-", "-", "-", "-", "-", arguments);
             } else {
                 table.row(
                         status.queue().name(),
@@ -67,6 +78,8 @@ final class QueueStatsCommand extends ListingCommand {
                         rate(now.published()),
                         rate(now.delivered()),
                         rate(now.acked()),
+                        Figures.count(now.dead()),
+                        now.oldestMillis() == 0 ? "-" : Figures.duration(Duration.ofMillis(now.oldestMillis())),
                         arguments);
             }
         }

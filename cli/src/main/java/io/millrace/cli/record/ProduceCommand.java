@@ -1,5 +1,7 @@
 package io.millrace.cli.record;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
@@ -15,9 +17,11 @@ import io.millrace.cli.input.RecordParser;
 import io.millrace.cli.input.RecordTemplate;
 import io.millrace.client.Header;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerConfig;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.RecordMetadata;
 import io.millrace.client.SendCallback;
 import io.millrace.record.Compression;
 import io.millrace.record.ReservedHeaders;
@@ -27,6 +31,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -155,6 +160,12 @@ public final class ProduceCommand extends ClientCommand {
             description = "Do not print progress or the summary. Errors are still printed.")
     private boolean quiet;
 
+    @Option(
+            names = "--tombstone",
+            paramLabel = "KEY",
+            description = "Write one record with this key and no value, instead of reading input.")
+    private @Nullable String tombstone;
+
     @Override
     protected void check() {
         rejectIf(
@@ -168,6 +179,9 @@ public final class ProduceCommand extends ClientCommand {
         rejectIf(
                 maxLineBytes < 1 || maxLineBytes > 64_000_000,
                 "--max-line-bytes must be between 1 and 64000000, not " + maxLineBytes);
+        rejectIf(
+                tombstone != null && (!files.isEmpty() || keyPointer != null || timePointer != null),
+                "--tombstone takes no files, --key or --timestamp");
         var unused = opener();
         for (String file : files) {
             if (!file.equals("-") && !Files.exists(Path.of(file))) {
@@ -230,6 +244,9 @@ public final class ProduceCommand extends ClientCommand {
             // Leave room for the key and the headers too. The broker checks the maximum size of the topic.
             config.maxBatchBytes((int) Math.min(64 << 20, maxLineBytes * 2));
         }
+        if (tombstone != null) {
+            return writeTombstone(client, config.build(), tombstone);
+        }
         List<String> inputs = files.isEmpty() ? List.of("-") : files;
         if (inputs.contains("-") && terminal.inIsTerminal() && !quiet) {
             terminal.err().println("Reading lines from the terminal. Press Ctrl-D to finish.");
@@ -237,6 +254,21 @@ public final class ProduceCommand extends ClientCommand {
         try (Producer producer = client.newProducer(config.build())) {
             ProduceRun run = new ProduceRun(terminal, new ProducerSink(producer), inputs(), onError, quiet);
             return Interruption.during(() -> run.run(topic, inputs), run::stop);
+        }
+    }
+
+    private ExitCode writeTombstone(MillraceClient client, ProducerConfig config, String key) {
+        try (Producer producer = client.newProducer(config)) {
+            RecordMetadata stored = producer.send(
+                            new ProducerRecord(topic, partition, null, key.getBytes(UTF_8), null, headers()))
+                    .join();
+            if (!quiet) {
+                printError(
+                        "wrote a tombstone to " + topic + "/" + stored.partition() + " at offset " + stored.offset());
+            }
+            return ExitCode.OK;
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof MillraceException failure ? failure : e;
         }
     }
 

@@ -99,13 +99,14 @@ final class BrokerLine {
         return address;
     }
 
-    void hello(String queue, ByteString session, String clientId, long nanos, long machineNanos) {
+    void hello(JobSettings settings, ByteString session, long nanos, long machineNanos) {
         pings.put(0L, new Ping(nanos, machineNanos));
         stream.send(WorkRequest.newBuilder()
                 .setHello(WorkRequest.Hello.newBuilder()
-                        .setQueue(queue)
+                        .setQueue(settings.queue())
                         .setSessionId(session)
-                        .setClientId(clientId))
+                        .setClientId(settings.clientId())
+                        .setPrefetch(settings.capacity()))
                 .build());
     }
 

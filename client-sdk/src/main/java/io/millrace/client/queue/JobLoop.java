@@ -270,7 +270,7 @@ public final class JobLoop {
                     });
             line[0] = new BrokerLine(target, broker, stream, machineNanos.getAsLong());
             lines.put(target, line[0]);
-            line[0].hello(settings.queue(), session, settings.clientId(), time.nanos(), machineNanos.getAsLong());
+            line[0].hello(settings, session, time.nanos(), machineNanos.getAsLong());
         } catch (FaultException e) {
             LOG.debug("Failed to open a stream to {}", broker, e);
         }

@@ -4,6 +4,9 @@ import io.grpc.MethodDescriptor;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.EraseRecordsRequest;
 import io.millrace.v1.EraseRecordsResponse;
+import io.millrace.v1.FetchServiceGrpc;
+import io.millrace.v1.SearchRequest;
+import io.millrace.v1.SearchResponse;
 import io.millrace.v1.VerifyReplicasRequest;
 import io.millrace.v1.VerifyReplicasResponse;
 
@@ -13,4 +16,7 @@ public record ServerStream<Q, R>(MethodDescriptor<Q, R> method) {
             new ServerStream<>(AdminServiceGrpc.getVerifyReplicasMethod());
     public static final ServerStream<EraseRecordsRequest, EraseRecordsResponse> ERASE_RECORDS =
             new ServerStream<>(AdminServiceGrpc.getEraseRecordsMethod());
+
+    public static final ServerStream<SearchRequest, SearchResponse> SEARCH =
+            new ServerStream<>(FetchServiceGrpc.getSearchMethod());
 }

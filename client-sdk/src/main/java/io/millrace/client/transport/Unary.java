@@ -49,6 +49,8 @@ import io.millrace.v1.FetchServiceGrpc;
 import io.millrace.v1.FinalizeFormatsRequest;
 import io.millrace.v1.FinalizeFormatsResponse;
 import io.millrace.v1.GroupServiceGrpc;
+import io.millrace.v1.ListConsumersRequest;
+import io.millrace.v1.ListConsumersResponse;
 import io.millrace.v1.ListGroupsRequest;
 import io.millrace.v1.ListGroupsResponse;
 import io.millrace.v1.ListNamespacesRequest;
@@ -81,6 +83,8 @@ import io.millrace.v1.RedriveQueueRequest;
 import io.millrace.v1.RedriveQueueResponse;
 import io.millrace.v1.ResetGroupRequest;
 import io.millrace.v1.ResetGroupResponse;
+import io.millrace.v1.ResolveDeadMessagesRequest;
+import io.millrace.v1.ResolveDeadMessagesResponse;
 import io.millrace.v1.ResumeGroupRequest;
 import io.millrace.v1.ResumeGroupResponse;
 import io.millrace.v1.RewindQueueRequest;
@@ -170,6 +174,12 @@ public record Unary<Q, R>(MethodDescriptor<Q, R> method, Effect whenUnknown) {
             once(QueueServiceGrpc.getDeleteQueueMethod());
     public static final Unary<BrowseQueueRequest, BrowseQueueResponse> BROWSE_QUEUE =
             repeatable(QueueServiceGrpc.getBrowseQueueMethod());
+    public static final Unary<ListConsumersRequest, ListConsumersResponse> LIST_CONSUMERS =
+            repeatable(QueueServiceGrpc.getListConsumersMethod());
+
+    public static final Unary<ResolveDeadMessagesRequest, ResolveDeadMessagesResponse> RESOLVE_DEAD_MESSAGES =
+            once(QueueServiceGrpc.getResolveDeadMessagesMethod());
+
     /** A second call would find fewer messages, and return their number. */
     public static final Unary<RedriveQueueRequest, RedriveQueueResponse> REDRIVE_QUEUE =
             once(QueueServiceGrpc.getRedriveQueueMethod());

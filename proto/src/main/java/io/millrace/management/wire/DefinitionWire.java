@@ -58,6 +58,8 @@ public final class DefinitionWire {
         return AmqpQueueStatistics.newBuilder()
                 .setLeader(statistics.leader())
                 .setReady(statistics.ready())
+                .setDead(statistics.dead())
+                .setOldestMillis(statistics.oldestMillis())
                 .setUnacked(statistics.unacked())
                 .setConsumers(statistics.consumers())
                 .setPublished(encode(statistics.published()))
@@ -131,7 +133,9 @@ public final class DefinitionWire {
                 decode(wire.getPublished()),
                 decode(wire.getDelivered()),
                 decode(wire.getRedelivered()),
-                decode(wire.getAcked()));
+                decode(wire.getAcked()),
+                wire.getDead(),
+                wire.getOldestMillis());
     }
 
     static QueueStatistics.Rate decode(MessageRate wire) {

@@ -35,6 +35,9 @@ public interface ChannelHost extends WorkerHost {
 
     // ---- client
 
+    /** Returns the id by which operators know the connection. */
+    String connectionId();
+
     /** Receives the end of a write, in a later task of the loop. */
     interface WriteListener {
         /** @param isWritten false: the connection has closed first */

@@ -224,7 +224,7 @@ public final class QueueWorker implements ChannelCredit.Source {
     private final class Receiver implements WorkerSessionProxy.Receiver {
         @Override
         public WorkerOptions options() {
-            return isCancelled ? WorkerOptions.POLLING_LISTENER : options;
+            return isCancelled ? WorkerOptions.POLLING_LISTENER.withClient(options.client()) : options;
         }
 
         /** Claims the session's leases. The leader runs these calls before any credit that follows them. */

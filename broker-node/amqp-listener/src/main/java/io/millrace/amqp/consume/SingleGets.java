@@ -78,7 +78,8 @@ final class SingleGets {
         private int emptyPulls;
 
         Reader(AmqpQueue queue) {
-            this.worker = new QueueWorker(queue, WorkerOptions.POLLING_LISTENER, host, this);
+            this.worker = new QueueWorker(
+                    queue, WorkerOptions.POLLING_LISTENER.withClient("amqp", host.connectionId(), "", 0), host, this);
         }
 
         void begin(Get get) {

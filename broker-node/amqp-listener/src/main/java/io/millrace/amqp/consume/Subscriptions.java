@@ -48,7 +48,8 @@ final class Subscriptions {
         if (hasTag(spec.tag())) {
             throw new AmqpException(ReplyCode.NOT_ALLOWED, "attempt to reuse consumer tag '" + spec.tag() + "'");
         }
-        WorkerOptions options = WorkerOptions.consumer(spec.priority(), spec.isExclusive());
+        WorkerOptions options = WorkerOptions.consumer(spec.priority(), spec.isExclusive())
+                .withClient("amqp", host.connectionId(), spec.tag(), spec.isAcked() ? prefetch : 0);
         host.checkSession();
         host.addConsumer(spec.queue(), options);
         Subscription subscription = new Subscription(spec, options);

@@ -33,6 +33,8 @@ import io.millrace.management.QueueDefinition;
 import io.millrace.management.QueueStatistics;
 import io.millrace.management.RouteReport;
 import io.millrace.management.UnroutableCount;
+import io.millrace.record.LogRecord;
+import io.millrace.v1.MessageDeath;
 import io.netty.channel.EventLoopGroup;
 import java.util.Comparator;
 import java.util.List;
@@ -42,6 +44,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -358,5 +361,10 @@ public final class AmqpMessaging implements Messaging {
     @Override
     public UnroutableCount.Listing unroutable(Caller caller) {
         return services.unroutable().list(caller);
+    }
+
+    @Override
+    public CompletableFuture<?> restore(Caller caller, LogRecord record, MessageDeath death) {
+        return new DeadLetterReturns(services, calls).restore(caller, record, death);
     }
 }

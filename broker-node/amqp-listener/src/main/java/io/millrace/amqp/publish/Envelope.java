@@ -83,11 +83,27 @@ public record Envelope(AmqpExchanges exchanges, Head head, List<Target> targets,
         return of(exchanges, new Head(exchange, routingKey, properties, read, marks), targets, replies);
     }
 
-    private static void check(Properties read, String user) {
+    /**
+     * Addresses a stored message to one queue, whatever its route.
+     *
+     * @throws AmqpException if its properties are invalid
+     */
+    public static Envelope direct(AmqpExchanges exchanges, AmqpQueue queue, Message message, List<RecordHeader> marks) {
+        Properties read = Properties.read(message.properties());
+        checkExpiration(read);
+        Head head = new Head(message.exchange(), message.routingKey(), message.properties(), read, marks);
+        return of(exchanges, head, List.of(new Target(queue, 0)), Set.of());
+    }
+
+    private static void checkExpiration(Properties read) {
         String expiration = read.expiration();
         if (expiration != null && !expiration.matches("[0-9]{1,18}")) {
             throw AmqpException.preconditionFailed("invalid expiration '" + expiration + "'");
         }
+    }
+
+    private static void check(Properties read, String user) {
+        checkExpiration(read);
         String claimed = read.userId();
         if (claimed != null && !claimed.equals(user)) {
             throw AmqpException.preconditionFailed(

@@ -14,6 +14,7 @@ import io.millrace.broker.admission.Lane;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -128,6 +129,23 @@ public final class Publisher {
         for (ReplyAddress address : envelope.replies()) {
             replies.send(address, message, () -> each.accept(null));
         }
+    }
+
+    /** Stores a message in its only queue. Unlike a publish, it fails if the queue is deleted, and dead-letters nothing. */
+    public CompletableFuture<?> store(Envelope envelope, byte[] body) {
+        Target target = envelope.targets().get(0);
+        CompletableFuture<Boolean> stored = new CompletableFuture<>();
+        append(target, envelope, envelope.message(body), fault -> {
+            if (fault != null) {
+                stored.completeExceptionally(fault.asException());
+            } else if (router.exists(target.queue())) {
+                stored.complete(true);
+            } else {
+                stored.completeExceptionally(Faults.failed(
+                        ErrorCode.UNKNOWN_QUEUE, target.queue().entry().resource(), "The queue was deleted."));
+            }
+        });
+        return stored;
     }
 
     private static Consumer<@Nullable Fault> afterAll(int count, Consumer<@Nullable Fault> stored) {

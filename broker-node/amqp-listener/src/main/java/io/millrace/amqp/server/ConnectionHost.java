@@ -120,4 +120,9 @@ record ConnectionHost(AmqpConnection connection, int channel) implements Channel
     public void ackedLate() {
         connection.lateAcks().increment();
     }
+
+    @Override
+    public String connectionId() {
+        return connection.id().toString();
+    }
 }

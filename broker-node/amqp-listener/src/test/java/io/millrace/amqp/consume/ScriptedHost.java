@@ -260,4 +260,9 @@ final class ScriptedHost implements ChannelHost, QueueLeader {
     public void ackedLate() {
         events.add("late");
     }
+
+    @Override
+    public String connectionId() {
+        return "connection";
+    }
 }

@@ -122,4 +122,9 @@ abstract class SimulatedConnection implements ChannelHost {
 
     @Override
     public final void ackedLate() {}
+
+    @Override
+    public String connectionId() {
+        return "connection";
+    }
 }

@@ -37,6 +37,13 @@ final class Outcomes {
                 return lost(broker, "the error response is malformed", mayBeApplied);
             }
         }
+        if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+            return codec.encode(Fault.of(
+                    ErrorCode.UNSUPPORTED_VERSION,
+                    "broker/" + broker,
+                    "Broker " + broker
+                            + " runs an older release, which does not support this request. Upgrade it first."));
+        }
         return lost(broker, String.valueOf(status.getDescription()), mayBeApplied);
     }
 

@@ -94,6 +94,7 @@ final class WorkRelay implements QueueDispatch.Session {
                         .setQuotaUser(listener.tenant().user().name())
                         .setPolling(options.isPolling())
                         .setListener(options.isListener())
+                        .setRelayedFor(options.client())
                         .setPriority(options.priority())
                         .setExclusive(options.isExclusive())));
         return relay;

@@ -9,8 +9,11 @@ import io.millrace.management.QueueDefinition;
 import io.millrace.management.QueueStatistics;
 import io.millrace.management.RouteReport;
 import io.millrace.management.UnroutableCount;
+import io.millrace.record.LogRecord;
+import io.millrace.v1.MessageDeath;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The exchanges, bindings and queues of the caller's namespace, with the rules and permissions of AMQP clients. Lists
@@ -49,6 +52,9 @@ public interface Messaging extends Declarations {
 
     /** Returns when all its queues have stored the message; false if it was routed to none. */
     boolean publish(Caller caller, ExchangeMessage message);
+
+    /** Publishes a dead letter to the queue of its death. The caller's rights are checked already. */
+    CompletableFuture<?> restore(Caller caller, LogRecord record, MessageDeath death);
 
     /** Takes messages from the head of a queue, and settles them. Does not wait for new ones. */
     List<MessageRequest.Result> get(Caller caller, MessageRequest request);

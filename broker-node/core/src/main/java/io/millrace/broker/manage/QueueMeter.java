@@ -1,6 +1,7 @@
 package io.millrace.broker.manage;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
@@ -15,18 +16,21 @@ import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
+import io.millrace.broker.queue.source.RowCounts;
 import io.millrace.internal.v1.MeasureQueuesRequest;
 import io.millrace.internal.v1.MeasureQueuesResponse;
 import io.millrace.internal.v1.MeasuredQueue;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.management.QueueStatistics;
 import io.millrace.management.wire.DefinitionWire;
+import io.millrace.v1.AmqpQueueStatistics;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -110,7 +114,9 @@ public final class QueueMeter {
                 sum.published(),
                 sum.delivered(),
                 sum.redelivered(),
-                sum.acked());
+                sum.acked(),
+                sum.dead(),
+                sum.oldestMillis());
     }
 
     private Stream<Named> find(Namespace namespace, List<String> names) {
@@ -146,9 +152,29 @@ public final class QueueMeter {
     private MeasureQueuesResponse measureHere(MeasureQueuesRequest request, long deadlineNanos) {
         List<Named> queues = find(new Namespace(request.getNamespace()), request.getQueuesList())
                 .toList();
-        return MeasureQueuesResponse.newBuilder()
-                .addAllQueues(measure(queues, deadlineNanos - MARGIN_NANOS))
-                .build();
+        Map<String, Named> byName =
+                Maps.uniqueIndex(queues, queue -> queue.queue().name());
+        MeasureQueuesResponse.Builder response = MeasureQueuesResponse.newBuilder();
+        ItemResult.each(
+                        measure(queues, deadlineNanos - MARGIN_NANOS),
+                        counted -> withRows(Objects.requireNonNull(byName.get(counted.getQueue())), counted))
+                .stream()
+                .filter(result -> result.fault() == null)
+                .forEach(result -> response.addQueues(result.get()));
+        return response.build();
+    }
+
+    /** Adds the figures that are read from the index. Samples do not need them. */
+    private MeasuredQueue withRows(Named queue, MeasuredQueue counted) {
+        AmqpQueueStatistics.Builder all = counted.getStatistics().toBuilder();
+        for (Place place : ledHere(queue.topic())) {
+            RowCounts rows = new RowCounts(place, queue.queue().id());
+            all.setDead(all.getDead() + rows.dead());
+            if (all.getReady() + all.getUnacked() > 0) {
+                all.setOldestMillis(Math.max(all.getOldestMillis(), rows.oldestMillis(partitions.image())));
+            }
+        }
+        return counted.toBuilder().setStatistics(all).build();
     }
 
     /** Leaves out the queues that cannot be counted. */

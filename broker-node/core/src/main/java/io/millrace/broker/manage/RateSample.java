@@ -26,7 +26,9 @@ record RateSample(long nanos, int partitions, QueueStatistics values) {
                         new Rate(published, 0),
                         new Rate(counts.delivered(), 0),
                         new Rate(counts.redelivered(), 0),
-                        new Rate(counts.acked(), 0)));
+                        new Rate(counts.acked(), 0),
+                        0,
+                        0));
     }
 
     /** Returns the sample to keep after a new count. */
@@ -59,7 +61,9 @@ record RateSample(long nanos, int partitions, QueueStatistics values) {
                 rate.apply(values.published(), other.values.published()),
                 rate.apply(values.delivered(), other.values.delivered()),
                 rate.apply(values.redelivered(), other.values.redelivered()),
-                rate.apply(values.acked(), other.values.acked()));
+                rate.apply(values.acked(), other.values.acked()),
+                values.dead(),
+                values.oldestMillis());
     }
 
     boolean isActive(long published) {

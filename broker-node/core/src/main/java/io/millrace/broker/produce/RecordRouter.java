@@ -10,11 +10,11 @@ import io.millrace.record.ReservedHeaders;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the partitions of records in the same way as a producer. Immutable. */
-final class RecordRouter {
+public final class RecordRouter {
     private final Topic topic;
     private final @Nullable KeyRanges ranges;
 
-    RecordRouter(Topic topic) {
+    public RecordRouter(Topic topic) {
         this.topic = topic;
         this.ranges = topic.placement() == Placement.RANGES
                 ? KeyRanges.of(topic.partitions().stream()
@@ -37,9 +37,11 @@ final class RecordRouter {
         // Two messages with the same id and no key need the same partition, so that the second is detected as a
         // duplicate.
         byte[] key = record.key() == null ? ReservedHeaders.messageId(record.headers()) : record.key();
-        if (key == null) {
-            return null;
-        }
+        return key == null ? null : partitionOfKey(key);
+    }
+
+    /** Returns the partition of a key, unless the placement is CLIENT. */
+    public int partitionOfKey(byte[] key) {
         int hash = KeyHash.murmur2(key);
         return ranges == null ? KeyHash.modulo(hash, topic.partitions().size()) : ranges.partitionOfHash(hash);
     }

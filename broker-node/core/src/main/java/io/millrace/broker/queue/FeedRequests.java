@@ -5,6 +5,7 @@ import io.millrace.broker.queue.source.RowCounts;
 import io.millrace.broker.queue.source.RowWatch;
 import io.millrace.broker.queue.worker.PullTurns;
 import io.millrace.broker.queue.worker.QueueStats;
+import io.millrace.broker.queue.worker.UnackedMessage;
 import io.millrace.broker.queue.worker.Worker;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChange.Range;
@@ -153,6 +154,15 @@ final class FeedRequests {
         log.read(
                 () -> counts.unread(cursor, end).plus(new QueueStats(due.getAsLong(), 0, 0, 0, 0, 0)),
                 unread -> answer.complete(read.plus(unread)));
+    }
+
+    CompletableFuture<List<UnackedMessage>> unacked() {
+        CompletableFuture<List<UnackedMessage>> answer = newAnswer();
+        writer.afterWrites(() -> {
+            countsDue.add(new Waiter(feed::isLoaded, () -> answer.complete(known.unacked())));
+            feed.turn();
+        });
+        return answer;
     }
 
     void answerCounts() {

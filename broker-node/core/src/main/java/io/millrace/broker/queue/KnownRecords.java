@@ -4,6 +4,8 @@ import io.millrace.broker.queue.source.ShardTime;
 import io.millrace.broker.queue.state.Backlog;
 import io.millrace.broker.queue.state.Job;
 import io.millrace.broker.queue.worker.RecentDeliveries;
+import io.millrace.broker.queue.worker.UnackedMessage;
+import io.millrace.broker.queue.worker.Worker;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueRecord.State;
@@ -105,7 +107,25 @@ final class KnownRecords {
     /** Adds a record that a worker may have. Its lease is assumed to have begun when the last lease was granted. */
     void addOut(long offset, RecordFacts facts, int attempt, int failures) {
         Job job = backlog.addOut(offset, facts, attempt, failures);
-        leases.add(new Lease(job, null, attempt, lastLeaseNanos + queue.leaseNanos()));
+        leases.add(new Lease(job, null, attempt, lastLeaseNanos, lastLeaseNanos + queue.leaseNanos()));
+    }
+
+    /** Returns the leased records, in any order. */
+    List<UnackedMessage> unacked() {
+        long now = queue.nanos();
+        return leases.stream().map(lease -> unacked(lease, now)).toList();
+    }
+
+    private UnackedMessage unacked(Lease lease, long now) {
+        Job job = lease.job();
+        Worker holder = lease.holder();
+        return new UnackedMessage(
+                job.offset(),
+                lease.attempt(),
+                job.failures(),
+                reason(job.offset()),
+                TimeUnit.NANOSECONDS.toMillis(Math.max(0, now - lease.startNanos())),
+                holder == null ? null : holder.identity());
     }
 
     boolean hasRow(long offset) {

@@ -9,13 +9,15 @@ import org.jspecify.annotations.Nullable;
 final class Lease {
     private final Job job;
     private final int attempt;
+    private final long startNanos;
     private @Nullable Worker holder;
     private long endNanos;
     private int underWay;
     private OptionalLong heldUntilNanos = OptionalLong.empty();
 
     /** @param holder null: another leader granted the lease, and the worker is not known */
-    Lease(Job job, @Nullable Worker holder, int attempt, long endNanos) {
+    Lease(Job job, @Nullable Worker holder, int attempt, long startNanos, long endNanos) {
+        this.startNanos = startNanos;
         this.job = job;
         this.holder = holder;
         this.attempt = attempt;
@@ -29,6 +31,10 @@ final class Lease {
     @Nullable
     Worker holder() {
         return holder;
+    }
+
+    long startNanos() {
+        return startNanos;
     }
 
     int attempt() {

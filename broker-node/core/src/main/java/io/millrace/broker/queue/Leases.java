@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The leases of a queue on one partition, and when the next one expires. Used on the queues' thread. */
@@ -63,6 +64,10 @@ final class Leases {
 
     int countOf(Worker worker) {
         return holders.count(worker);
+    }
+
+    Stream<Lease> stream() {
+        return byOffset.values().stream();
     }
 
     int size() {

@@ -2,12 +2,9 @@ package io.millrace.broker.queue;
 
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.CoordinatorThread.Timer;
-import io.millrace.broker.coordinator.LeaderTerm;
-import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
-import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.worker.CacheMemory;
@@ -21,11 +18,7 @@ import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.broker.queue.worker.Workers;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
-import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,12 +33,10 @@ import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * A queue that has workers at this broker, or limits to enforce. It keeps the workers, and a {@link PartitionFeed} for
- * each partition that this broker leads. Used on the queues' thread only.
+ * A queue that has workers at this broker, or limits to enforce. It keeps the workers, and connects them to its
+ * {@link QueueFeeds}. Used on the queues' thread only.
  */
 final class LiveQueue {
     /** How long a worker keeps its leases after its stream broke. */
@@ -55,8 +46,6 @@ final class LiveQueue {
 
     /** A turn takes time for each worker. With more workers than this, their calls share turns. */
     private static final int MANY_WORKERS = 64;
-
-    private static final Logger LOG = LoggerFactory.getLogger(LiveQueue.class);
 
     private final UUID topic;
     private final boolean isStrict;
@@ -70,7 +59,7 @@ final class LiveQueue {
 
     private final Workers workers = new Workers();
     private final Map<Worker, WorkerSession> listeners = new LinkedHashMap<>();
-    private final Map<Integer, PartitionFeed> feeds = new HashMap<>();
+    private final QueueFeeds feeds;
     private final List<Runnable> unusedMemory = new ArrayList<>();
 
     /** The workers whose calls wait for a shared turn. */
@@ -82,8 +71,6 @@ final class LiveQueue {
     private boolean isIndexed;
     private int connected;
     private int openRequests;
-    private int firstFeed;
-    private List<Integer> leaders = List.of();
 
     private boolean isClosed;
 
@@ -116,6 +103,7 @@ final class LiveQueue {
         this.thread = shared.thread();
         this.counts = counts;
         this.onDeath = onDeath;
+        this.feeds = new QueueFeeds(this, shared);
         this.nextCheck = thread.timer(this::check);
     }
 
@@ -202,7 +190,7 @@ final class LiveQueue {
         connected += wasConnected ? 0 : 1;
         worker.begin(options, thread.nanos());
         if (options.isListener()) {
-            for (PartitionFeed feed : feeds.values()) {
+            for (PartitionFeed feed : feeds.all()) {
                 feed.unclaim(worker);
             }
         }
@@ -230,7 +218,7 @@ final class LiveQueue {
                 turnFor(worker);
                 return;
             }
-            feeds.values().forEach(feed -> feed.workerLost(worker));
+            feeds.all().forEach(feed -> feed.workerLost(worker));
             turnFor(worker);
             removeAfterGrace(worker, lostNanos);
         }
@@ -278,7 +266,7 @@ final class LiveQueue {
     void pinged(Worker worker, long number) {
         worker.pinged(number);
         if (worker.beginsRenewal(thread.nanos(), leaseNanos() / 3)) {
-            List.copyOf(feeds.values()).forEach(feed -> feed.renew(worker, number));
+            List.copyOf(feeds.all()).forEach(feed -> feed.renew(worker, number));
         }
     }
 
@@ -297,7 +285,7 @@ final class LiveQueue {
                         || openRequests > 0
                         || isIndexed
                         || settings().limits().areSet()
-                        || feeds.values().stream().anyMatch(PartitionFeed::awaitsExpiry));
+                        || feeds.all().stream().anyMatch(PartitionFeed::awaitsExpiry));
     }
 
     /** Returns how many messages the workers have credit for. */
@@ -318,7 +306,7 @@ final class LiveQueue {
     /** Uses the memory that a worker has waited for. Another worker may have taken the message meanwhile. */
     private void granted(Runnable releaseIfUnused) {
         turn();
-        if (feeds.values().stream().anyMatch(PartitionFeed::isLeasing)) {
+        if (feeds.all().stream().anyMatch(PartitionFeed::isLeasing)) {
             unusedMemory.add(releaseIfUnused);
         } else {
             releaseIfUnused.run();
@@ -335,54 +323,11 @@ final class LiveQueue {
     /** Runs a turn of each partition, since workers want more messages. */
     void turn() {
         awaitingTurn.clear();
-        // Begin with a different partition each time, since a busy one may use up the credit.
-        List<PartitionFeed> all = List.copyOf(feeds.values());
-        firstFeed++;
-        for (int i = 0; i < all.size(); i++) {
-            all.get(Math.floorMod(firstFeed + i, all.size())).turn();
-        }
+        feeds.turn();
     }
 
     void settle(Worker worker, List<Settling> wanted, Consumer<List<Settled>> answer) {
-        worker.noteLease(); // it may claim one from an earlier leader
-        Map<Integer, List<Integer>> byPartition = new LinkedHashMap<>();
-        long now = thread.nanos();
-        for (int i = 0; i < wanted.size(); i++) {
-            if (wanted.get(i).kind() == Kind.ACK) {
-                worker.acked(wanted.get(i).to() - wanted.get(i).offset(), now);
-            }
-            byPartition
-                    .computeIfAbsent(wanted.get(i).partition(), any -> new ArrayList<>())
-                    .add(i);
-        }
-        Settled[] results = new Settled[wanted.size()];
-        int[] open = {byPartition.size()};
-        byPartition.forEach((partition, places) -> {
-            Consumer<List<Settled>> some = settled -> {
-                for (int i = 0; i < places.size(); i++) {
-                    results[places.get(i)] = settled.get(i);
-                }
-                if (--open[0] == 0) {
-                    answer.accept(List.of(results));
-                }
-            };
-            PartitionFeed feed = feeds.get(partition);
-            if (feed == null) {
-                Fault fault = elsewhere(partition);
-                some.accept(places.stream().map(any -> Settled.failed(fault)).toList());
-            } else {
-                feed.settle(worker, places.stream().map(wanted::get).toList(), some);
-            }
-        });
-    }
-
-    private Fault elsewhere(int partition) {
-        try {
-            Place place = partitions.place(new PartitionId(topic, partition));
-            return Fault.of(ErrorCode.QUEUE_NOT_READY, place.resource(), "The partition has a new leader. Try again.");
-        } catch (FaultException e) {
-            return e.fault();
-        }
+        feeds.settle(worker, wanted, answer);
     }
 
     // ---- listeners
@@ -408,6 +353,10 @@ final class LiveQueue {
         }
     }
 
+    void endListeners() {
+        List.copyOf(listeners.values()).forEach(WorkerSession::end);
+    }
+
     void resumeListeners() {
         List.copyOf(listeners.values()).forEach(WorkerSession::resume);
     }
@@ -415,7 +364,7 @@ final class LiveQueue {
     // ---- requests
 
     boolean hasFeed(int partition) {
-        return feeds.containsKey(partition);
+        return feeds.get(partition) != null;
     }
 
     /** Runs a request in the feed of a partition, which is started for it if necessary. */
@@ -425,7 +374,7 @@ final class LiveQueue {
         scheduleCheck();
         PartitionFeed feed = feeds.get(partition);
         CompletableFuture<T> answer = feed == null
-                ? CompletableFuture.failedFuture(elsewhere(partition).asException())
+                ? CompletableFuture.failedFuture(feeds.elsewhere(partition).asException())
                 : request.apply(feed.requests());
         return answer.whenComplete((result, failure) -> openRequests--);
     }
@@ -435,8 +384,7 @@ final class LiveQueue {
     }
 
     Stream<PartitionFeed> feedsOn(int shard) {
-        return feeds.values().stream()
-                .filter(feed -> feed.tenure().term().shard().id() == shard);
+        return feeds.all().stream().filter(feed -> feed.tenure().term().shard().id() == shard);
     }
 
     // ---- partitions
@@ -458,50 +406,11 @@ final class LiveQueue {
 
     /** Starts feeds for partitions that this broker now leads, and closes those of partitions that it does not lead. */
     void follow() {
-        Topic known = partitions.image().topic(topic);
-        if (known == null) {
-            return;
-        }
-        boolean isMoved = false;
-        for (int number = 0; number < known.partitions().size(); number++) {
-            Place place = place(known, number);
-            LeaderTerm term = place == null ? null : LeaderTerm.of(place.shard());
-            PartitionFeed feed = feeds.get(number);
-            if (feed != null
-                    && (!feed.tenure().term().equals(term) || feed.tenure().wasFenced())) {
-                feed.close();
-                remove(feed);
-                feed = null;
-                isMoved = true;
-            }
-            if (feed == null && place != null && term != null && isTended()) {
-                PartitionFeed fresh =
-                        new PartitionFeed(this, place, Tenure.of(term, place.id()), thread, shared.loader());
-                feeds.put(number, fresh);
-                fresh.begin();
-                isMoved = true;
-            }
-        }
-        List<Integer> now = known.shards().stream()
-                .map(shard -> partitions.leader(shard).broker())
-                .toList();
-        isMoved |= !now.equals(leaders);
-        leaders = now;
-        if (isMoved) {
+        if (feeds.follow()) {
             resumeListeners();
             workers.all().stream()
                     .filter(worker -> worker.isConnected() && !worker.options().isListener())
                     .forEach(worker -> worker.line().moved());
-        }
-    }
-
-    private @Nullable Place place(Topic known, int number) {
-        try {
-            Place place = partitions.place(known, number);
-            boolean isAbsent = place.shard().table().get(place.id()) == null;
-            return isAbsent && (known.isGrowing() || !known.formerShards().isEmpty()) ? null : place;
-        } catch (FaultException e) {
-            return null; // another broker leads, or there is no leader
         }
     }
 
@@ -518,14 +427,6 @@ final class LiveQueue {
         return hasWorkers() ? standing : standing.but(QueueReason.NO_WORKERS);
     }
 
-    private void remove(PartitionFeed closed) {
-        boolean hadListeners = servesListenersFrom(closed);
-        feeds.values().remove(closed);
-        if (hadListeners) {
-            List.copyOf(listeners.values()).forEach(WorkerSession::end);
-        }
-    }
-
     /** Replaces the feed of a partition. The next one sees the writes that the current task has started. */
     void reload(int partition) {
         PartitionFeed feed = feeds.get(partition);
@@ -537,7 +438,7 @@ final class LiveQueue {
 
     /** Replaces a feed that closed itself because its state may be wrong. */
     void lost(PartitionFeed feed) {
-        remove(feed);
+        feeds.remove(feed);
         thread.after(TimeUnit.MILLISECONDS.toNanos(200), this::follow);
     }
 
@@ -549,8 +450,7 @@ final class LiveQueue {
     private void check() {
         if (isTended()) {
             follow();
-            List.copyOf(feeds.values()).forEach(PartitionFeed::check);
-            feeds.forEach(this::watch);
+            feeds.check();
             scheduleCheck();
         } else if (isIdle()) {
             shared.onIdle().accept(this);
@@ -559,39 +459,23 @@ final class LiveQueue {
         }
     }
 
-    private void watch(int partition, PartitionFeed feed) {
-        if (feed.isStalled()) {
-            LOG.warn(
-                    "{} has delivered no messages from partition {} for 5 s, although messages are ready and workers are requesting them",
-                    resource(),
-                    partition);
-            shared.onStall().run();
-        }
-    }
-
     private void closeIdle() {
         if (isTended()) {
             scheduleCheck(); // the check closes the feeds later
         } else {
-            List.copyOf(feeds.entrySet()).forEach(one -> {
-                if (one.getValue().isIdle()) {
-                    one.getValue().rest();
-                    feeds.remove(one.getKey());
-                }
-            });
+            feeds.closeIdle();
         }
     }
 
     /** Whether the queue has no workers, no leases and no limits to enforce. */
     boolean isIdle() {
         closeIdle();
-        return !isTended() && workers.size() == 0 && feeds.isEmpty();
+        return !isTended() && workers.size() == 0 && feeds.all().isEmpty();
     }
 
     void close() {
         isClosed = true;
-        feeds.values().forEach(PartitionFeed::close);
-        feeds.clear();
+        feeds.close();
         List.copyOf(listeners.keySet()).forEach(this::closeListener);
         workers.all().forEach(worker -> worker.memory().close());
         workers.clear();

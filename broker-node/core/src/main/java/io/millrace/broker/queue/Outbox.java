@@ -126,7 +126,8 @@ final class Outbox {
         Map<Long, QueueRecord> standing = new HashMap<>();
         again.forEach(record -> standing.put(record.offset(), record));
         List<Settlement> undelivered = new ArrayList<>();
-        long end = queue.nanos() + queue.leaseNanos();
+        long now = queue.nanos();
+        long end = now + queue.leaseNanos();
         for (Assignment one : assigned) {
             QueueRecord row = standing.get(one.job().offset());
             if (row != null && row.state() != State.LEASED) {
@@ -134,7 +135,7 @@ final class Outbox {
                 overtaken(one.job(), row);
                 continue;
             }
-            Lease lease = new Lease(one.job(), one.worker(), row == null ? 1 : row.attempt(), end);
+            Lease lease = new Lease(one.job(), one.worker(), row == null ? 1 : row.attempt(), now, end);
             known.leases().add(lease);
             LogRecord record = one.record();
             if (record != null && one.isWanted()) {

@@ -28,6 +28,8 @@ import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
+import io.millrace.broker.queue.worker.UnackedMessage;
+import io.millrace.broker.queue.worker.Worker;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.common.Faults;
@@ -47,6 +49,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -264,15 +267,40 @@ public final class QueueDispatch {
         return CompletableFuture.supplyAsync(() -> new RowCounts(place, entry.id()).all(keepsLeased), loader.readers());
     }
 
+    /** Returns the leased messages of a queue on a partition that this broker leads. */
+    public CompletableFuture<List<UnackedMessage>> unacked(Place place, UUID queue) {
+        return thread.call(() -> {
+            LiveQueue known = live.get(queue);
+            return known != null
+                            && (known.hasWorkers() || known.hasFeed(place.id().number()))
+                    ? known.request(place.id().number(), FeedRequests::unacked)
+                    : CompletableFuture.completedFuture(List.of());
+        });
+    }
+
+    /** Returns the consumers of a queue at this broker. */
+    public CompletableFuture<List<Worker.Status>> consumers(QueueEntry queue) {
+        return thread.call(() -> CompletableFuture.completedFuture(Stream.ofNullable(live.get(queue.id()))
+                .flatMap(known -> known.workers().all().stream())
+                .filter(Worker::isConsumer)
+                .map(Worker::status)
+                .toList()));
+    }
+
     /** Discards the progress of a queue on a partition that this broker leads, and starts again at an offset. */
     public CompletableFuture<?> reset(Place place, UUID queue, long offset, long deadlineNanos) {
+        return rewrite(place, queue, new QueueChange.Reset(offset), deadlineNanos);
+    }
+
+    /** Writes a change that a running feed cannot follow, and replaces the feed. */
+    public CompletableFuture<?> rewrite(Place place, UUID queue, QueueChange change, long deadlineNanos) {
         return thread.call(() -> {
             LiveQueue known = live.get(queue);
             if (known != null) {
                 known.reload(place.id().number());
             }
             return place.shard()
-                    .execute(new ShardCommand.OnQueue(place.id(), queue, new QueueChange.Reset(offset)), deadlineNanos)
+                    .execute(new ShardCommand.OnQueue(place.id(), queue, change), deadlineNanos)
                     .thenApply(outcome -> outcome.orThrow(place.resource()));
         });
     }

@@ -238,6 +238,7 @@ final class QueueWriter {
         String reason = switch (cause) {
             case TIME_OVER -> "No worker finished it in time.";
             case TOO_MANY -> "The queue exceeded its length limit.";
+            case RETURNED_TO_SOURCE -> "";
         };
         return new Plain(new QueueChange.Retire(records, cause, isKept, reason), result -> {
             discards -= records.size();

@@ -206,7 +206,9 @@ public sealed interface QueueChange {
         /** No worker finished the record before it expired. */
         TIME_OVER(1, QueueRecord.State.EXPIRED),
         /** The queue exceeded its maximum length. */
-        TOO_MANY(2, QueueRecord.State.DEAD);
+        TOO_MANY(2, QueueRecord.State.DEAD),
+        /** The record was a dead letter, and its source queue has a copy. Needs formats 3. */
+        RETURNED_TO_SOURCE(3, QueueRecord.State.DEAD);
 
         private final int number;
         private final QueueRecord.State state;
@@ -227,7 +229,11 @@ public sealed interface QueueChange {
 
         /** Returns the counts that a record adds for this cause. */
         QueueCounts count() {
-            return this == TIME_OVER ? QueueCounts.ONE_EXPIRED : QueueCounts.ONE_SURPLUS;
+            return switch (this) {
+                case TIME_OVER -> QueueCounts.ONE_EXPIRED;
+                case TOO_MANY -> QueueCounts.ONE_SURPLUS;
+                case RETURNED_TO_SOURCE -> QueueCounts.ONE_ACKED;
+            };
         }
 
         static @Nullable Cause of(int number) {

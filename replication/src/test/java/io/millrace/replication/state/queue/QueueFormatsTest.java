@@ -81,6 +81,16 @@ class QueueFormatsTest {
     }
 
     @Test
+    void theRemovalOfReturnedDeadLettersIsStored() {
+        QueueChange removal = new QueueChange.Retire(
+                List.of(new QueueChange.Retired(7, RecordFacts.NONE)), QueueChange.Cause.RETURNED_TO_SOURCE, false, "");
+        QueueCommand.Builder command = QueueCommand.newBuilder();
+        QueueChangeCodec.encode(removal, command);
+        assertThat(hex(command.getRetire().toByteArray())).isEqualTo("0a0208071003");
+        assertThat(QueueChangeCodec.decode(command.build())).isEqualTo(removal);
+    }
+
+    @Test
     void refusesRowsThatAreBroken() {
         assertThatThrownBy(() -> SettledBits.decode(new byte[0])).isInstanceOf(StorageException.class);
         assertThatThrownBy(() -> SettledBits.decode(new byte[] {3, 1})).isInstanceOf(StorageException.class);

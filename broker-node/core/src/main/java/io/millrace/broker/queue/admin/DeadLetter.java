@@ -47,6 +47,14 @@ final class DeadLetter {
         return new Plain(record.key(), record.value(), headers, null, target);
     }
 
+    /** Returns the record that takes a dead letter back to the topic of its source. */
+    static Plain returned(LogRecord letter, int partition) {
+        List<RecordHeader> headers = letter.headers().stream()
+                .filter(header -> !isOfTheFirstLife(header.key()))
+                .toList();
+        return new Plain(letter.key(), letter.value(), headers, null, partition);
+    }
+
     private static boolean isOfTheFirstLife(String name) {
         return name.startsWith(DeadLetterHeaders.PREFIX)
                 || name.equals(ReservedHeaders.DELAY_MILLIS)

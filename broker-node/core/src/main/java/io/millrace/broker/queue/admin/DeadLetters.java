@@ -76,6 +76,10 @@ public final class DeadLetters {
         this.nanos = nanos;
     }
 
+    DeadLetterCalls calls() {
+        return calls;
+    }
+
     /** Copies the current dead messages. A fault is logged, and the rest of the queue is left for the next call. */
     public synchronized void copy(long timeoutNanos) {
         copied.in(partitions.image().topics()).forEach(topic -> copy(topic, timeoutNanos));

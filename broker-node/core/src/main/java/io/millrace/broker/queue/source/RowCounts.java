@@ -1,5 +1,7 @@
 package io.millrace.broker.queue.source;
 
+import com.google.common.primitives.Longs;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.common.Faults;
@@ -7,6 +9,8 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.queue.QueueMark;
+import io.millrace.replication.state.queue.QueueRecord;
+import io.millrace.storage.index.ExtentRow;
 import java.util.UUID;
 
 /** Counts the messages of a queue on a partition from the rows of the index. Blocks on the disk. */
@@ -35,6 +39,30 @@ public record RowCounts(Place place, UUID queue) {
     public QueueStats unread(long from, long to) {
         QueueMark mark = mark();
         return stats(mark, unsettled(mark, from, to));
+    }
+
+    /** Returns the first offset at which a message without a row may be unfinished. */
+    public long firstWithoutRow(ClusterImage image) {
+        QueueMark mark = mark();
+        boolean keepsLeased = StrictQueues.areOn(place.topic()) && StrictQueues.keepLeasedInPurge(image);
+        long from = Longs.max(
+                mark.low(),
+                keepsLeased ? 0 : mark.orders().purgedTo(),
+                place.status().logStart());
+        return place.shard().queues().firstUnsettled(place.id(), queue, from);
+    }
+
+    public long dead() {
+        return mark().counts().dead();
+    }
+
+    /** Returns the time since the first unfinished message was appended; 0: there is none. */
+    public long oldestMillis(ClusterImage image) {
+        long first = place.shard().queues().goingOn(place.id(), queue, 0, 1).stream()
+                .mapToLong(QueueRecord::offset)
+                .reduce(firstWithoutRow(image), Math::min);
+        ExtentRow extent = first < logEnd() ? place.shard().queues().extent(place.id(), first) : null;
+        return extent == null ? 0 : Math.max(0, place.shard().time().nowMillis() - extent.appendedMillis());
     }
 
     private static QueueStats stats(QueueMark mark, long ready) {

@@ -1,6 +1,7 @@
 package io.millrace.broker.queue.worker;
 
 import com.google.common.math.LongMath;
+import io.millrace.v1.QueueClient;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -84,6 +85,20 @@ public final class Worker {
 
     public UUID session() {
         return session;
+    }
+
+    /** What operators see of a worker. */
+    public record Identity(UUID session, QueueClient client) {}
+
+    /** @param isStandby the queue's rules for consumers keep it from using its credit */
+    public record Status(Identity identity, boolean isStandby) {}
+
+    public Status status() {
+        return new Status(identity(), !isEligible);
+    }
+
+    public Identity identity() {
+        return new Identity(session, options.client());
     }
 
     public WorkerListener line() {

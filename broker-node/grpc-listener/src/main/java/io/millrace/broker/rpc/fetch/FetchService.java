@@ -1,10 +1,11 @@
 package io.millrace.broker.rpc.fetch;
 
-import com.google.common.collect.ImmutableSet;
+import com.google.protobuf.MessageLite;
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
@@ -30,6 +31,8 @@ import io.millrace.v1.ListOffsetsRequest;
 import io.millrace.v1.ListOffsetsResponse;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
+import io.millrace.v1.SearchRequest;
+import io.millrace.v1.SearchResponse;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
 import java.util.List;
@@ -61,21 +64,20 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
-        this.start = new SubscribeStart(this::listOffsets, claims);
+        this.start = new SubscribeStart(request -> listOffsets(request, others()), claims);
     }
 
     @Override
     public StreamObserver<FetchRequest> fetch(StreamObserver<FetchResponse> responses) {
         FetchStream stream =
-                new FetchStream(reads(), errors, gate, (ServerCallStreamObserver<FetchResponse>) responses);
+                new FetchStream(reads(others()), errors, gate, (ServerCallStreamObserver<FetchResponse>) responses);
         stream.begin();
         return stream;
     }
 
     /** Returns what creates the reads of the call that runs on this thread. Other threads of the call may use it. */
-    private Function<FetchRequest, BudgetedRead> reads() {
+    private Function<FetchRequest, BudgetedRead> reads(@Nullable Forwarding others) {
         Caller caller = Callers.current();
-        Forwarding others = others();
         Readings readings = new Readings(
                 core.fetches(),
                 others == null ? errors : errors.withoutLeaders(), // the client cannot reach the leaders
@@ -102,19 +104,40 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     .numbers(
                             topic,
                             request.getPartitionsList().stream().distinct().toList());
-            SubscribeStream stream = new SubscribeStream(
+            stream(
                     new FetchSubscription(
                             topic, request.getGroup(), start.of(request, numbers), messages(request), deadlines),
-                    reads(),
-                    settings.timers(),
-                    settings.readers(),
-                    errors,
-                    gate,
-                    (ServerCallStreamObserver<SubscribeResponse>) responses);
-            stream.begin();
+                    others(),
+                    responses);
         } catch (RuntimeException e) {
             responses.onError(errors.exception(e));
         }
+    }
+
+    @Override
+    public void search(SearchRequest request, StreamObserver<SearchResponse> responses) {
+        try {
+            Callers.current().requireTopic(Operation.READ, request.getTopic());
+            Topic topic = core.partitions().topic(Callers.current(), request.getTopic());
+            Forwarding others = settings.forwarding();
+            SubscribeStart offsets = new SubscribeStart(queries -> listOffsets(queries, others), start.claims());
+            stream(new RecordSearch(request, SearchPlan.of(topic, request, offsets), deadlines), others, responses);
+        } catch (RuntimeException e) {
+            responses.onError(errors.exception(e));
+        }
+    }
+
+    private <R extends MessageLite> void stream(
+            StreamedRead<R> read, @Nullable Forwarding others, StreamObserver<R> responses) {
+        new SubscribeStream<>(
+                        read,
+                        reads(others),
+                        settings.timers(),
+                        settings.readers(),
+                        errors,
+                        gate,
+                        (ServerCallStreamObserver<R>) responses)
+                .begin();
     }
 
     private static RecordMessages messages(SubscribeRequest request) {
@@ -124,28 +147,24 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     "A subscription can have at most " + MAX_FILTERS + " filters, but this one has "
                             + request.getWhereCount() + ".");
         }
-        List<SubscriptionFilter> matches = request.getWhereList().stream()
-                .map(filter -> new SubscriptionFilter(filter.getKey(), ImmutableSet.copyOf(filter.getValuesList())))
-                .toList();
         if (request.getLimit() < 0) {
             throw Faults.invalid(
                     Topic.resource(request.getTopic()), "The limit must not be negative. Use 0 for no limit.");
         }
         return new RecordMessages(
                 request.getTopic(),
-                matches,
+                SubscriptionFilter.of(request.getWhereList()),
                 !request.getWithoutValues(),
                 request.getLimit() == 0 ? Long.MAX_VALUE : request.getLimit());
     }
 
     @Override
     public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> responses) {
-        Unary.answer(responses, errors, () -> listOffsets(request));
+        Unary.answer(responses, errors, () -> listOffsets(request, others()));
     }
 
     /** Answers the call that runs on this thread. */
-    private ListOffsetsResponse listOffsets(ListOffsetsRequest request) {
-        Forwarding others = others();
+    private ListOffsetsResponse listOffsets(ListOffsetsRequest request, @Nullable Forwarding others) {
         return others == null
                 ? offsetsHere(request)
                 : others.call(SplitCalls.LIST_OFFSETS, request, deadlines.ofCall(), this::offsetsHere);

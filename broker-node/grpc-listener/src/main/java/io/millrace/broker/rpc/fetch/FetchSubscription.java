@@ -12,8 +12,10 @@ import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.GroupFence;
 import io.millrace.v1.Isolation;
+import io.millrace.v1.SubscribeResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * leader, are retried for as long as a request may take. The retry reads the partition at the same offset. Any other
  * error ends the subscription, after all records that were read before are sent. Used by one thread at a time.
  */
-final class FetchSubscription {
+final class FetchSubscription implements StreamedRead<SubscribeResponse> {
     private final Topic topic;
     private final String group;
     private final List<SubscribedPartition> partitions;
@@ -45,12 +47,18 @@ final class FetchSubscription {
         this.deadlines = deadlines;
     }
 
-    /** Returns the messages with the records that were read. */
-    RecordMessages messages() {
+    @Override
+    public RecordMessages messages() {
         return messages;
     }
 
-    boolean isDone() {
+    @Override
+    public @Nullable SubscribeResponse response(LongPredicate mayHold) {
+        return messages.next(mayHold);
+    }
+
+    @Override
+    public boolean isDone() {
         return messages.isFull() || partitions.stream().allMatch(SubscribedPartition::isDone);
     }
 
@@ -58,7 +66,8 @@ final class FetchSubscription {
      * Returns a request for all unfinished partitions. Each request begins with a different partition, since a busy one
      * may use up the bytes. Throws the fault that has ended the subscription.
      */
-    FetchRequest next(int maxBytes, int maxWaitMillis) {
+    @Override
+    public FetchRequest next(int maxBytes, int maxWaitMillis) {
         if (failure != null) {
             throw failure.asException();
         }
@@ -101,8 +110,8 @@ final class FetchSubscription {
         return fault.endsBefore(partition.next()) && partition.hasRead();
     }
 
-    /** Takes the answer to the last request. False: it has only temporary errors; retry after a pause. */
-    boolean take(FetchResponse answer) {
+    @Override
+    public boolean take(FetchResponse answer) {
         long now = deadlines.nanos().getAsLong();
         boolean isFailing = false;
         boolean isFound = false;

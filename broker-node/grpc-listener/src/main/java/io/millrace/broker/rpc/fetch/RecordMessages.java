@@ -37,8 +37,7 @@ final class RecordMessages {
     private static final int FREE_DECODER_BYTES = 4 << 20;
 
     private final String topic;
-    private final List<SubscriptionFilter> matches;
-    private final boolean hasValues;
+    private final Selection selection;
     private long left;
     private final BatchReader reader = new BatchReader(DecodeLimits.DEFAULT);
     private final ArrayDeque<Run> runs = new ArrayDeque<>();
@@ -53,15 +52,40 @@ final class RecordMessages {
     /** Consecutive batches of one partition. */
     private record Run(SubscribedPartition partition, ByteBuffer bytes, PeekingIterator<Batches.Batch> batches) {}
 
+    /** Chooses the records, and what is sent of them beside key and headers. */
+    interface Selection {
+        boolean matches(BatchReader record);
+
+        void addContent(BatchReader record, SubscribedRecord.Builder wire);
+    }
+
+    private record ByHeaders(List<SubscriptionFilter> filters, boolean hasValues) implements Selection {
+        @Override
+        public boolean matches(BatchReader record) {
+            return SubscriptionFilter.allPass(filters, record);
+        }
+
+        @Override
+        public void addContent(BatchReader record, SubscribedRecord.Builder wire) {
+            byte[] value = hasValues ? record.value() : null;
+            if (value != null) {
+                wire.setValue(UnsafeByteOperations.unsafeWrap(value));
+            }
+        }
+    }
+
     /**
      * @param matches filters; a record is sent if it passes all of them
      * @param hasValues whether values are sent
      * @param limit maximum number of records
      */
     RecordMessages(String topic, List<SubscriptionFilter> matches, boolean hasValues, long limit) {
+        this(topic, new ByHeaders(List.copyOf(matches), hasValues), limit);
+    }
+
+    RecordMessages(String topic, Selection selection, long limit) {
         this.topic = topic;
-        this.matches = List.copyOf(matches);
-        this.hasValues = hasValues;
+        this.selection = selection;
         this.left = limit;
     }
 
@@ -206,9 +230,8 @@ final class RecordMessages {
             return 0;
         }
         long bytes = 0;
-        List<RecordHeader> headers = reader.headers();
-        if (!open.isControl() && matches.stream().allMatch(match -> match.passes(headers))) {
-            SubscribedRecord record = record(partition.number(), headers);
+        if (!open.isControl() && selection.matches(reader)) {
+            SubscribedRecord record = record(partition.number(), reader.headers());
             message.addRecords(record);
             left--;
             bytes = record.getSerializedSize();
@@ -226,10 +249,7 @@ final class RecordMessages {
         if (key != null) {
             record.setKey(UnsafeByteOperations.unsafeWrap(key));
         }
-        byte[] value = hasValues ? reader.value() : null;
-        if (value != null) {
-            record.setValue(UnsafeByteOperations.unsafeWrap(value));
-        }
+        selection.addContent(reader, record);
         for (RecordHeader header : headers) {
             io.millrace.v1.RecordHeader.Builder wire =
                     io.millrace.v1.RecordHeader.newBuilder().setKey(header.key());

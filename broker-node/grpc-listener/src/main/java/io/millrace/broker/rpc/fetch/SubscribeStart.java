@@ -33,7 +33,7 @@ record SubscribeStart(
      */
     private static final UUID NO_MEMBER = new UUID(0, 0);
 
-    private static final StartPoint END = StartPoint.newBuilder().setEnd(true).build();
+    static final StartPoint END = StartPoint.newBuilder().setEnd(true).build();
 
     /**
      * Returns the partitions with their start offsets. Blocks as the calls do; throws the first partition's fault, if
@@ -43,12 +43,10 @@ record SubscribeStart(
         return request.getGroup().isEmpty() ? found(request, numbers) : claimed(request, numbers);
     }
 
-    private List<Long> find(SubscribeRequest request, List<Integer> numbers, StartPoint point) {
+    List<Long> find(String topic, List<Integer> numbers, StartPoint point) {
         ListOffsetsRequest.Builder queries = ListOffsetsRequest.newBuilder();
-        numbers.forEach(number -> queries.addQueries(OffsetQuery.newBuilder()
-                .setTopic(request.getTopic())
-                .setPartition(number)
-                .setPoint(point)));
+        numbers.forEach(number -> queries.addQueries(
+                OffsetQuery.newBuilder().setTopic(topic).setPartition(number).setPoint(point)));
         List<OffsetAnswer> answers = offsets.apply(queries.build()).getAnswersList();
         answers.forEach(answer -> check(answer.hasError(), answer.getError()));
         return answers.stream().map(OffsetAnswer::getOffset).toList();
@@ -56,7 +54,7 @@ record SubscribeStart(
 
     private List<SubscribedPartition> found(SubscribeRequest request, List<Integer> numbers) {
         List<Long> ends = ends(request, numbers);
-        List<Long> starts = find(request, numbers, request.hasFrom() ? request.getFrom() : END);
+        List<Long> starts = find(request.getTopic(), numbers, request.hasFrom() ? request.getFrom() : END);
         List<SubscribedPartition> begun = new ArrayList<>();
         for (int i = 0; i < numbers.size(); i++) {
             begun.add(new SubscribedPartition(numbers.get(i), 0, starts.get(i), ends.get(i)));
@@ -87,7 +85,7 @@ record SubscribeStart(
     /** Returns where the subscription stops: at the last stable offsets, or never. */
     private List<Long> ends(SubscribeRequest request, List<Integer> numbers) {
         return request.getStopAtEnd()
-                ? find(request, numbers, END)
+                ? find(request.getTopic(), numbers, END)
                 : Collections.nCopies(numbers.size(), Long.MAX_VALUE);
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.fetch;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
@@ -12,24 +13,24 @@ import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.error.FaultException;
 import io.millrace.v1.FetchRequest;
-import io.millrace.v1.SubscribeResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Subscribe call. It reads records and sends them in messages, each only after the network has accepted the
+ * One Subscribe or Search call. It reads records and sends them in messages, each only after the network has accepted the
  * previous one. It holds one answer of a fetch. If the client stalls and other reads need the memory, it discards the
  * unsent records, and reads them again when the client resumes. The call is reset only if even the message in
  * transit cannot be kept.
  *
  * <p>All work runs in {@link #turn}, one turn at a time; other threads schedule it.
  */
-final class SubscribeStream {
+final class SubscribeStream<R extends MessageLite> {
     private static final int READ_BYTES = 256 << 10;
 
     /**
@@ -41,14 +42,14 @@ final class SubscribeStream {
     /** Pause between two attempts to read a partition that cannot be read now. */
     private static final long PAUSE_MILLIS = 100;
 
-    private final FetchSubscription subscription;
+    private final StreamedRead<R> subscription;
     private final Function<FetchRequest, BudgetedRead> reads;
     private final RequestMemory memory = RequestMemory.ofCurrentCall();
     private final CallReset call = CallReset.ofCurrentCall();
     private final ScheduledExecutorService timers;
     private final Errors errors;
     private final Gate gate;
-    private final ServerCallStreamObserver<SubscribeResponse> responses;
+    private final ServerCallStreamObserver<R> responses;
     private final SerialTask turns;
     private final Runnable onStop;
     private volatile boolean isCancelled;
@@ -57,6 +58,7 @@ final class SubscribeStream {
     // These fields are used only in a turn.
     private @Nullable Asked asked;
     private @Nullable Found found;
+    private @Nullable Future<?> ticks;
 
     /** The memory that the next read needs to make progress; 0: any. */
     private long leastBytes;
@@ -98,13 +100,13 @@ final class SubscribeStream {
 
     /** Must be created in the call's handler. */
     SubscribeStream(
-            FetchSubscription subscription,
+            StreamedRead<R> subscription,
             Function<FetchRequest, BudgetedRead> reads,
             ScheduledExecutorService timers,
             Executor executor,
             Errors errors,
             Gate gate,
-            ServerCallStreamObserver<SubscribeResponse> responses) {
+            ServerCallStreamObserver<R> responses) {
         this.subscription = subscription;
         this.reads = reads;
         this.timers = timers;
@@ -138,6 +140,7 @@ final class SubscribeStream {
             if (gate.isStopping()) {
                 throw gate.stoppingFault().asException();
             }
+            startTicks();
             giveWay();
             while (!isEnded && responses.isReady() && step()) {
                 // Repeat until the client accepts no more, or the log has no more.
@@ -149,11 +152,23 @@ final class SubscribeStream {
         }
     }
 
+    private void startTicks() {
+        long millis = subscription.tickMillis();
+        if (ticks == null && millis > 0) {
+            Runnable tick = () -> {
+                if (responses.isReady()) {
+                    turns.wake();
+                }
+            };
+            ticks = timers.scheduleWithFixedDelay(tick, millis, millis, TimeUnit.MILLISECONDS);
+        }
+    }
+
     /** Sends a message, or starts to read the next records. False: a later turn continues. */
     private boolean step() {
         dropKept();
         Found held = found;
-        SubscribeResponse message = subscription.messages().next(bytes -> held != null && held.mayHold(bytes));
+        R message = subscription.response(bytes -> held != null && held.mayHold(bytes));
         sentBytes = message == null ? 0 : message.getSerializedSize();
         if (message != null) {
             responses.onNext(message);
@@ -275,6 +290,9 @@ final class SubscribeStream {
     private void end() {
         isEnded = true;
         gate.forget(onStop);
+        if (ticks != null) {
+            ticks.cancel(false);
+        }
         dropKept();
         dropFound();
         if (asked != null) {

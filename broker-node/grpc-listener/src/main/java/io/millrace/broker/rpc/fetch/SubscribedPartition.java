@@ -37,6 +37,11 @@ final class SubscribedPartition {
         return next;
     }
 
+    /** Returns the offset at which the subscription ends; {@link Long#MAX_VALUE}: never. */
+    long end() {
+        return end;
+    }
+
     boolean isDone() {
         return next >= end;
     }

@@ -3,7 +3,9 @@ package io.millrace.broker.rpc.fetch;
 import com.google.common.collect.ImmutableSet;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.millrace.record.BatchReader;
 import io.millrace.record.RecordHeader;
+import io.millrace.v1.HeaderFilter;
 import java.util.List;
 import java.util.Set;
 
@@ -15,6 +17,20 @@ import java.util.Set;
 record SubscriptionFilter(String key, Set<ByteString> values) {
     SubscriptionFilter {
         values = ImmutableSet.copyOf(values);
+    }
+
+    static List<SubscriptionFilter> of(List<HeaderFilter> wire) {
+        return wire.stream()
+                .map(filter -> new SubscriptionFilter(filter.getKey(), ImmutableSet.copyOf(filter.getValuesList())))
+                .toList();
+    }
+
+    static boolean allPass(List<SubscriptionFilter> filters, BatchReader record) {
+        if (filters.isEmpty()) {
+            return true;
+        }
+        List<RecordHeader> headers = record.headers();
+        return filters.stream().allMatch(filter -> filter.passes(headers));
     }
 
     boolean passes(List<RecordHeader> headers) {

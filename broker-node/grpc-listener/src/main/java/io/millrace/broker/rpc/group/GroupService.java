@@ -144,15 +144,19 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     private ListGroupsResponse list(ListGroupsRequest request) {
         ListGroupsResponse.Builder response = ListGroupsResponse.newBuilder();
         groups.look().ledHere(Callers.current(), deadlines.ofCall()).forEach(one -> response.addGroups(summary(one)));
+        if (request.getWithLag()) {
+            new GroupLags(groups.look(), deadlines).addTo(response);
+        }
         if (forwarding != null && !request.getCoordinatedHere()) {
-            addOthers(response, forwarding);
+            addOthers(
+                    response,
+                    forwarding,
+                    request.toBuilder().setCoordinatedHere(true).build());
         }
         return response.build();
     }
 
-    private void addOthers(ListGroupsResponse.Builder response, Forwarding home) {
-        ListGroupsRequest request =
-                ListGroupsRequest.newBuilder().setCoordinatedHere(true).build();
+    private void addOthers(ListGroupsResponse.Builder response, Forwarding home, ListGroupsRequest request) {
         for (int broker : home.others()) {
             try {
                 response.addAllGroups(

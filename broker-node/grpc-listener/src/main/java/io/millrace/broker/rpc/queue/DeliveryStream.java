@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.queue;
 
+import io.millrace.broker.net.ConnectedClient;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.access.Caller;
@@ -12,6 +13,7 @@ import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.ClientStream;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.v1.QueueClient;
 import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
 import java.util.ArrayList;
@@ -82,5 +84,22 @@ abstract class DeliveryStream extends ClientStream<WorkRequest, WorkResponse> {
             all = List.copyOf(windows);
         }
         all.forEach(SendWindow::close);
+    }
+
+    /** Describes the worker of this stream. Called in the context of the call. */
+    protected static QueueClient client(WorkRequest.Hello hello) {
+        ConnectedClient connection = Callers.connection();
+        if (connection == null) {
+            return hello.getRelayedFor();
+        }
+        if (hello.getReserves()) {
+            return QueueClient.getDefaultInstance(); // an older broker, which does not name its client
+        }
+        return QueueClient.newBuilder()
+                .setProtocol("grpc")
+.setConnectionId(connection.id().toString())
+                .setTag(hello.getClientId())
+                .setPrefetch(hello.getPrefetch())
+                .build();
     }
 }

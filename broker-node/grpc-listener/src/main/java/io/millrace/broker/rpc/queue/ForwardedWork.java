@@ -68,7 +68,9 @@ final class ForwardedWork extends DeliveryStream implements StreamRelay.Back<Wor
             pass(
                     request.hasHello()
                             ? request.toBuilder()
-                                    .setHello(request.getHello().toBuilder().setReserves(true))
+                                    .setHello(request.getHello().toBuilder()
+                                            .setReserves(true)
+                                            .setRelayedFor(client(request.getHello())))
                                     .build()
                             : request);
             if (isEnded()) {

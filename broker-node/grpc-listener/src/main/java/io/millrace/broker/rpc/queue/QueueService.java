@@ -15,16 +15,15 @@ import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.queue.admin.DeadMessageResolver;
 import io.millrace.broker.queue.admin.DeadMessages;
 import io.millrace.broker.queue.admin.DelayedMessages;
 import io.millrace.broker.queue.admin.ParkedKeys;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.admin.QueueAdmin.Standing;
-import io.millrace.broker.queue.admin.QueueBrowser;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.admin.QueueHistory;
-import io.millrace.broker.queue.source.Loaded;
 import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.rpc.call.Callers;
@@ -46,6 +45,7 @@ import io.millrace.v1.BrowseQueueRequest;
 import io.millrace.v1.BrowseQueueResponse;
 import io.millrace.v1.CreateQueueRequest;
 import io.millrace.v1.CreateQueueResponse;
+import io.millrace.v1.DeadMessageAction;
 import io.millrace.v1.DeleteQueueRequest;
 import io.millrace.v1.DeleteQueueResponse;
 import io.millrace.v1.DescribeQueueRequest;
@@ -53,6 +53,8 @@ import io.millrace.v1.DescribeQueueResponse;
 import io.millrace.v1.Endpoint;
 import io.millrace.v1.ExplainQueueRequest;
 import io.millrace.v1.ExplainQueueResponse;
+import io.millrace.v1.ListConsumersRequest;
+import io.millrace.v1.ListConsumersResponse;
 import io.millrace.v1.ListQueuesRequest;
 import io.millrace.v1.ListQueuesResponse;
 import io.millrace.v1.ParkKeyRequest;
@@ -66,6 +68,8 @@ import io.millrace.v1.QueuePartitionReason;
 import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.RedriveQueueRequest;
 import io.millrace.v1.RedriveQueueResponse;
+import io.millrace.v1.ResolveDeadMessagesRequest;
+import io.millrace.v1.ResolveDeadMessagesResponse;
 import io.millrace.v1.RewindQueueRequest;
 import io.millrace.v1.RewindQueueResponse;
 import io.millrace.v1.RewoundPartition;
@@ -83,13 +87,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for work queues. It only translates between messages and the core. */
 public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
-    private static final int USUAL_PAGE = 100;
-    private static final int LARGEST_PAGE = 1_000;
-
     private final QueueCore queues;
     private final Partitions partitions;
     private final @Nullable Forwarding forwarding;
     private final RemotePartitions remote;
+    private final DeadMessageResolver resolver;
     private final Errors errors;
     private final Deadlines deadlines;
     private final Gate gate;
@@ -101,6 +103,8 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         this.partitions = core.partitions();
         this.forwarding = settings.forwarding();
         this.remote = new RemotePartitions(partitions, forwarding, deadlines, errors);
+        this.resolver = new DeadMessageResolver(
+                queues, (caller, record, death) -> core.management().messaging().restore(caller, record, death));
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
@@ -243,39 +247,26 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     @Override
     public void browseQueue(BrowseQueueRequest request, StreamObserver<BrowseQueueResponse> responses) {
-        Unary.answerLater(responses, errors, () -> {
-            int limit = request.getLimit() == 0 ? USUAL_PAGE : request.getLimit();
-            if (limit < 1 || limit > LARGEST_PAGE || request.getFromOffset() < 0) {
-                throw Faults.invalid(
-                        "queue/" + request.getQueue(),
-                        "The limit must be between 1 and 1,000, and the offset must not be negative.");
-            }
-            var forwarded = remote.forward(
-                    request.getQueue(), request.getPartition(), QueueServiceGrpc.getBrowseQueueMethod(), request);
-            if (forwarded.isPresent()) {
-                return CompletableFuture.completedFuture(forwarded.get());
-            }
-            return queues.browser()
-                    .browse(
-                            Callers.current(),
-                            request.getQueue(),
-                            request.getPartition(),
-                            request.getDead(),
-                            request.getFromOffset(),
-                            limit,
-                            request.getWithContent())
-                    .thenApply(QueueService::page);
-        });
+        Unary.answerLater(responses, errors, () -> new MessagePages(queues, remote, deadlines).browse(request));
     }
 
-    /** The response is serialized by the same thread, and counted by the server from then on. */
-    private static BrowseQueueResponse page(Loaded<QueueBrowser.Page> loaded) {
-        try (loaded) {
-            BrowseQueueResponse.Builder response = BrowseQueueResponse.newBuilder();
-            loaded.value().messages().forEach(one -> response.addMessages(QueueWire.browsed(one)));
-            loaded.value().next().ifPresent(response::setNextOffset);
-            return response.build();
-        }
+    @Override
+    public void listConsumers(ListConsumersRequest request, StreamObserver<ListConsumersResponse> responses) {
+        Unary.answer(responses, errors, () -> new ConsumerListing(queues, remote, deadlines).list(request));
+    }
+
+    @Override
+    public void resolveDeadMessages(
+            ResolveDeadMessagesRequest request, StreamObserver<ResolveDeadMessagesResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            Named known = admin().get(Callers.current(), request.getQueue());
+            if (request.getAction() == DeadMessageAction.DEAD_MESSAGE_ACTION_UNSPECIFIED
+                    || request.getAction() == DeadMessageAction.UNRECOGNIZED) {
+                throw Faults.invalid(
+                        known.queue().resource(), "The action must be DEAD_REDRIVE, DEAD_DISCARD or DEAD_RETURN.");
+            }
+            return remote.resolve(known.topic(), request, resolver);
+        });
     }
 
     @Override

@@ -6,10 +6,15 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.queue.admin.DeadMessageResolver;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
+import io.millrace.broker.rpc.call.PartitionRanges;
+import io.millrace.error.Effect;
+import io.millrace.error.FaultException;
+import io.millrace.management.wire.DeadMessageTally;
 import io.millrace.replication.shard.Shard;
 import io.millrace.v1.DescribeQueueRequest;
 import io.millrace.v1.DescribeQueueResponse;
@@ -18,6 +23,8 @@ import io.millrace.v1.PurgeQueueResponse;
 import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.RedriveQueueRequest;
 import io.millrace.v1.RedriveQueueResponse;
+import io.millrace.v1.ResolveDeadMessagesRequest;
+import io.millrace.v1.ResolveDeadMessagesResponse;
 import io.millrace.v1.RewindQueueRequest;
 import io.millrace.v1.RewindQueueResponse;
 import java.util.HashMap;
@@ -61,8 +68,21 @@ record RemotePartitions(Partitions partitions, @Nullable Forwarding forwarding, 
         return partitions.image().queueTopic(Callers.current().qualify(queue));
     }
 
-    private <Q, A> A call(int broker, MethodDescriptor<Q, A> method, Q request) {
+    <Q, A> A call(int broker, MethodDescriptor<Q, A> method, Q request) {
         return Objects.requireNonNull(forwarding).callBroker(broker, method, request, deadlines.ofCall());
+    }
+
+    /** Returns the broker that answers requests for the leader of a partition, or {@link Forwarding#HERE}. */
+    int leader(Topic topic, int partition) {
+        return forwarding == null || ForwardMark.isRelayed()
+                ? Forwarding.HERE
+                : forwarding.leader(Partitions.shardOf(topic, partition));
+    }
+
+    /** Answers a request at the leader of a partition, even if this broker has a replica. */
+    <Q, A> A atLeader(Topic topic, int partition, MethodDescriptor<Q, A> method, Q request, Function<Q, A> here) {
+        int leader = leader(topic, partition);
+        return leader == Forwarding.HERE ? here.apply(request) : call(leader, method, request);
     }
 
     /** Returns the leader's answer to a request for one partition; empty: this broker answers it. */
@@ -152,5 +172,41 @@ record RemotePartitions(Partitions partitions, @Nullable Forwarding forwarding, 
                         .orElseGet(() -> here.applyAsLong(part)))
                 .reduce(Long::sum)
                 .orElseGet(() -> here.applyAsLong(request));
+    }
+
+    /** Resolves one partition after the other, and leaves the rest to the next call when the time is up. */
+    ResolveDeadMessagesResponse resolve(Topic topic, ResolveDeadMessagesRequest request, DeadMessageResolver here) {
+        long endNanos = deadlines.ofCallAtMost(DeadMessageResolver.WORK);
+        DeadMessageTally tally = new DeadMessageTally();
+        boolean isFirst = true;
+        boolean isStopped = false;
+        for (var ranges :
+                PartitionRanges.byPartition(topic, request.getRangesList()).entrySet()) {
+            if (isStopped) {
+                tally.leave(ranges.getValue());
+                continue;
+            }
+            try {
+                tally.add(atLeader(
+                        topic,
+                        ranges.getKey(),
+                        QueueServiceGrpc.getResolveDeadMessagesMethod(),
+                        request.toBuilder()
+                                .clearRanges()
+                                .addAllRanges(ranges.getValue())
+                                .build(),
+                        part -> here.resolve(Callers.current(), part, ranges.getKey(), deadlines.ofCall())));
+                isStopped = deadlines.nanos().getAsLong() - endNanos >= 0;
+            } catch (FaultException e) {
+                if (isFirst || e.fault().effect() != Effect.NOT_WRITTEN) {
+                    throw e;
+                }
+                // The next call reports the fault. In this one it would deny the changes to earlier partitions.
+                tally.leave(ranges.getValue());
+                isStopped = true;
+            }
+            isFirst = false;
+        }
+        return tally.response();
     }
 }

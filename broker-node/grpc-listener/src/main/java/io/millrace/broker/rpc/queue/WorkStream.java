@@ -144,11 +144,12 @@ final class WorkStream extends DeliveryStream implements WorkerListener {
                         known.queue().name(),
                         id,
                         new WorkerOptions(
-                                hello.getPolling(),
-                                isBound,
-                                hello.getListener(),
-                                hello.getPriority(),
-                                hello.getExclusive()),
+                                        hello.getPolling(),
+                                        isBound,
+                                        hello.getListener(),
+                                        hello.getPriority(),
+                                        hello.getExclusive())
+                                .withClient(client(hello)),
                         this);
         session = joined;
         if (isEnded()) {

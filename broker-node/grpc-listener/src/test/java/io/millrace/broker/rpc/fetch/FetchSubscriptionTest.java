@@ -2,6 +2,7 @@ package io.millrace.broker.rpc.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.millrace.broker.metadata.image.Placement;
@@ -21,6 +22,7 @@ import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
+import io.millrace.v1.SearchRequest;
 import io.millrace.v1.SubscribeResponse;
 import io.millrace.v1.SubscribedRecord;
 import java.nio.ByteBuffer;
@@ -295,5 +297,28 @@ final class FetchSubscriptionTest {
         subscription.messages().clear();
         assertThat(subscription.messages().next(bytes -> true)).isNull();
         assertThat(subscription.next(1_000, 10).getParts(0).getOffset()).isEqualTo(sent);
+    }
+
+    private RecordSearch search() {
+        return new RecordSearch(
+                SearchRequest.getDefaultInstance(),
+                new SearchPlan(TOPIC, List.of(new SubscribedPartition(0, 0, 0, 100)), null),
+                new Deadlines(Duration.ofSeconds(30), nanos::get));
+    }
+
+    @Test
+    void aSearchContinuesAtTheLogStartAfterRetentionHasOvertakenIt() {
+        RecordSearch search = search();
+        search.next(1_000, 10);
+        search.take(answer(failed(0, ErrorCode.OFFSET_OUT_OF_RANGE, new Fault.OffsetRange(40, 100, 0, 40))));
+        assertThat(search.next(1_000, 10).getParts(0).getOffset()).isEqualTo(40);
+    }
+
+    @Test
+    void aSearchDoesNotSkipDamagedRecords() {
+        RecordSearch search = search();
+        search.next(1_000, 10);
+        search.take(answer(failed(0, ErrorCode.CORRUPT, new Fault.CorruptRange(0, 10))));
+        assertThatThrownBy(() -> search.next(1_000, 10)).isInstanceOf(FaultException.class);
     }
 }

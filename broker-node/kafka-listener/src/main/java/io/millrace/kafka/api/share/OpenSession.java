@@ -152,7 +152,7 @@ final class OpenSession {
         for (PartitionId partition : partitions) {
             try {
                 Topic topic = place(call, partition).topic();
-                sources.computeIfAbsent(topic.id(), any -> source(topic, group))
+                sources.computeIfAbsent(topic.id(), any -> source(topic, group, call))
                         .partitions()
                         .add(partition.number());
             } catch (FaultException e) {
@@ -169,21 +169,19 @@ final class OpenSession {
         return place;
     }
 
-    private ShareSession.Source source(Topic topic, String group) {
+    private ShareSession.Source source(Topic topic, String group, Call call) {
         QueueEntry queue = ShareQueues.find(topic, group);
         if (queue == null || queue.state() != QueueEntry.State.LIVE) {
             throw ShareQueues.notReady(topic.resource());
         }
         lockMillis = Math.toIntExact(queue.settings().leaseMillis());
+        WorkerOptions options = WorkerOptions.DEFAULT.withClient("kafka", call.link().client().id().toString(), call.clientId(), 0);
         return new ShareSession.Source(
                 queue.id(),
                 TimeUnit.MILLISECONDS.toNanos(lockMillis),
                 queue.settings().maxFailures(),
                 new HashSet<>(),
-                worker -> core.core()
-                        .queues()
-                        .dispatch()
-                        .join(topic, queue, UUID.randomUUID(), WorkerOptions.DEFAULT, worker));
+                worker -> core.core().queues().dispatch().join(topic, queue, UUID.randomUUID(), options, worker));
     }
 
     void close() {

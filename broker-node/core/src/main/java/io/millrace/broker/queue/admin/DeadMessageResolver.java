@@ -1,0 +1,235 @@
+package io.millrace.broker.queue.admin;
+
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Change;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.queue.admin.DeadLetterSources.Letter;
+import io.millrace.broker.queue.admin.QueueAdmin.Named;
+import io.millrace.broker.queue.source.Loaded;
+import io.millrace.broker.queue.source.RecordSource;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
+import io.millrace.management.wire.DeadMessageTally;
+import io.millrace.replication.state.ShardCommand.OnQueue;
+import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.replication.state.queue.QueueRecord;
+import io.millrace.replication.state.queue.RecordFacts;
+import io.millrace.v1.DeadMessageAction;
+import io.millrace.v1.MessageView;
+import io.millrace.v1.PartitionRange;
+import io.millrace.v1.ResolveDeadMessagesRequest;
+import io.millrace.v1.ResolveDeadMessagesResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Redrives, discards or returns selected dead messages, on a partition that this broker leads. Thread safe; calls block
+ * for up to their deadline.
+ */
+public final class DeadMessageResolver {
+    /** A call starts no further step after this time. */
+    public static final Duration WORK = Duration.ofSeconds(2);
+
+    /** A return blocks a thread for calls, and needs others of them to publish. */
+    private static final int MAX_RETURNS = 2;
+
+    private final QueueCore core;
+    private final DeadLetterSources.AmqpQueues amqp;
+
+    /** The queues whose dead letters are being returned. A second return would duplicate them. */
+    @GuardedBy("this")
+    private final Set<UUID> returning = new HashSet<>();
+
+    public DeadMessageResolver(QueueCore core, DeadLetterSources.AmqpQueues amqp) {
+        this.core = core;
+        this.amqp = amqp;
+    }
+
+    /** @param request has valid ranges, all of this partition */
+    public ResolveDeadMessagesResponse resolve(
+            Caller caller, ResolveDeadMessagesRequest request, int partition, long deadlineNanos) {
+        Named queue = core.admin().get(caller, request.getQueue());
+        Resource resource = Resource.queue(request.getQueue());
+        Supplier<ResolveDeadMessagesResponse> pass =
+                () -> new Pass(caller, queue, request, partition, deadlineNanos).run();
+        if (request.getAction() != DeadMessageAction.DEAD_RETURN) {
+            String detail = request.getAction() == DeadMessageAction.DEAD_REDRIVE ? "redrive" : "purge dead messages";
+            return request.getDryRun()
+                    ? pass.get()
+                    : caller.change(Operation.ALTER, resource).with(detail).get(pass);
+        }
+        Change change = caller.change(Operation.READ, resource).with("return dead letters");
+        if (request.getDryRun()) {
+            return pass.get();
+        }
+        Formats.require(Formats.THIRD, core.admin().partitions().image(), "Returning dead letters");
+        beginReturn(queue.queue());
+        try {
+            return change.get(pass);
+        } finally {
+            endReturn(queue.queue());
+        }
+    }
+
+    private synchronized void beginReturn(QueueEntry queue) {
+        if (returning.size() == MAX_RETURNS || !returning.add(queue.id())) {
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED,
+                    queue.resource(),
+                    "Another request is returning dead letters. Try again when it has ended.");
+        }
+    }
+
+    private synchronized void endReturn(QueueEntry queue) {
+        returning.remove(queue.id());
+    }
+
+    /** One call. It ends at the current log end, so a message that is dead-lettered again is not returned again. */
+    private final class Pass {
+        private final Caller caller;
+        private final Named queue;
+        private final ResolveDeadMessagesRequest request;
+        private final long deadlineNanos;
+        private final MessageScan scan;
+        private final RangeSet<Long> open = TreeRangeSet.create();
+        private final DeadMessageTally tally = new DeadMessageTally();
+        private boolean mayHaveWritten;
+
+        Pass(Caller caller, Named queue, ResolveDeadMessagesRequest request, int partition, long deadlineNanos) {
+            this.caller = caller;
+            this.queue = queue;
+            this.request = request;
+            this.deadlineNanos = deadlineNanos;
+            this.scan = new MessageScan(
+                    core, queue, partition, isReturn() ? MessageView.VIEW_READY : MessageView.VIEW_DEAD, deadlineNanos);
+            request.getRangesList()
+                    .forEach(range -> open.add(
+                            Range.closedOpen(range.getFrom(), range.hasTo() ? range.getTo() : Long.MAX_VALUE)));
+            open.remove(Range.atLeast(scan.place().status().logEnd()));
+        }
+
+        private boolean isReturn() {
+            return request.getAction() == DeadMessageAction.DEAD_RETURN;
+        }
+
+        ResolveDeadMessagesResponse run() {
+            LongSupplier nanos = core.admin().nanos();
+            long endNanos = nanos.getAsLong() + WORK.toNanos();
+            try {
+                while (!open.isEmpty() && nanos.getAsLong() - endNanos < 0) {
+                    step();
+                }
+            } catch (FaultException e) {
+                throw mayHaveWritten
+                        ? Faults.unknown(
+                                ErrorCode.UNKNOWN_OUTCOME,
+                                queue.queue().resource(),
+                                "The request stopped partway. Repeat it for the remaining messages. "
+                                        + e.fault().message(),
+                                e)
+                        : e;
+            }
+            tally.leave(open.asRanges().stream()
+                    .map(range -> PartitionRange.newBuilder()
+                            .setPartition(scan.place().id().number())
+                            .setFrom(range.lowerEndpoint())
+                            .setTo(range.upperEndpoint())
+                            .build())
+                    .toList());
+            return tally.response();
+        }
+
+        private void step() {
+            MessageScan.Step step = scan.step(open.span().lowerEndpoint());
+            List<QueueRecord> messages = step.messages().stream()
+                    .filter(one -> open.contains(one.offset()))
+                    .toList();
+            long end = step.next();
+            if (isReturn()) {
+                end = Math.min(end, returnLetters(messages));
+            } else {
+                resolveDead(messages);
+            }
+            open.remove(Range.lessThan(end));
+        }
+
+        private boolean isSelected(String source, String reason) {
+            return (!request.hasSource() || request.getSource().equals(source))
+                    && (!request.hasReason() || request.getReason().equals(reason));
+        }
+
+        private void resolveDead(List<QueueRecord> messages) {
+            List<Long> offsets = new ArrayList<>();
+            for (QueueRecord one : messages) {
+                if (isSelected(request.getQueue(), one.reason())) {
+                    offsets.add(one.offset());
+                    tally.add(request.getQueue(), one.reason(), "");
+                }
+            }
+            if (!offsets.isEmpty() && !request.getDryRun()) {
+                QueueChange change = request.getAction() == DeadMessageAction.DEAD_REDRIVE
+                        ? new QueueChange.Redrive(offsets, true)
+                        : new QueueChange.Forget(offsets);
+                var unused = core.admin()
+                        .execute(
+                                new OnQueue(scan.place().id(), queue.queue().id(), change),
+                                queue.queue().resource(),
+                                deadlineNanos);
+                mayHaveWritten = true;
+            }
+        }
+
+        /** Returns the offset below which all of the messages were handled. */
+        private long returnLetters(List<QueueRecord> messages) {
+            DeadLetterSources sources = new DeadLetterSources(core, amqp, caller, request.getQueue(), deadlineNanos);
+            List<Letter> letters = new ArrayList<>();
+            long end;
+            // The grant is not held during the publish, which may wait for a full disk.
+            try (Loaded<RecordSource.Selected> loaded = scan.records(caller, messages)) {
+                end = loaded.value().end();
+                loaded.value().damaged().forEach(offset -> tally.add("", "", "The record is damaged."));
+                new TreeMap<>(loaded.value().records())
+                        .values().stream()
+                                .map(Letter::of)
+                                .filter(one -> isSelected(
+                                        one.death().getQueue(), one.death().getReason()))
+                                .forEach(letters::add);
+            }
+            mayHaveWritten |= !request.getDryRun() && !letters.isEmpty();
+            Map<Long, String> problems = request.getDryRun() ? sources.check(letters) : sources.publish(letters);
+            List<QueueChange.Retired> stored = new ArrayList<>();
+            for (Letter one : letters) {
+                tally.add(one.death().getQueue(), one.death().getReason(), problems.getOrDefault(one.offset(), ""));
+                if (!request.getDryRun() && !problems.containsKey(one.offset())) {
+                    stored.add(new QueueChange.Retired(one.offset(), RecordFacts.NONE));
+                }
+            }
+            if (!stored.isEmpty()) {
+                QueueChange removal = new QueueChange.Retire(stored, QueueChange.Cause.RETURNED_TO_SOURCE, false, "");
+                var unused = Waiting.await(
+                        core.dispatch().rewrite(scan.place(), queue.queue().id(), removal, deadlineNanos),
+                        queue.queue().resource(),
+                        deadlineNanos,
+                        core.admin().nanos());
+            }
+            return end;
+        }
+    }
+}

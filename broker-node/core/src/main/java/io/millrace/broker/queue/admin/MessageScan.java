@@ -1,0 +1,152 @@
+package io.millrace.broker.queue.admin;
+
+import com.google.common.collect.Lists;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.queue.admin.QueueAdmin.Named;
+import io.millrace.broker.queue.source.FoundRecords;
+import io.millrace.broker.queue.source.Loaded;
+import io.millrace.broker.queue.source.ReadMemory;
+import io.millrace.broker.queue.source.RecordSource;
+import io.millrace.broker.queue.source.RowCounts;
+import io.millrace.broker.queue.worker.UnackedMessage;
+import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.replication.state.queue.QueueRecord;
+import io.millrace.replication.state.queue.RecordFacts;
+import io.millrace.v1.MessageView;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Finds the messages of a queue in one state, on a partition that this broker leads. It combines the leases at its start
+ * with the current rows and log, and changes none of them. For one thread; blocks for up to its deadline.
+ */
+public final class MessageScan {
+    private static final int STEP_MESSAGES = 1_000;
+
+    private final QueueCore core;
+    private final Named queue;
+    private final Place place;
+    private final RecordSource source;
+    private final MessageView view;
+    private final long deadlineNanos;
+    private final NavigableMap<Long, UnackedMessage> unacked = new TreeMap<>();
+
+    /**
+     * The messages of a range of offsets, in order.
+     *
+     * @param next the end of the range; {@link Long#MAX_VALUE}: no message follows
+     */
+    public record Step(List<QueueRecord> messages, long next) {
+        private static Step of(List<QueueRecord> rows) {
+            return new Step(
+                    rows,
+                    rows.size() < STEP_MESSAGES
+                            ? Long.MAX_VALUE
+                            : rows.get(rows.size() - 1).offset() + 1);
+        }
+    }
+
+    /** Faults: UNKNOWN_PARTITION, NOT_LEADER, QUEUE_NOT_READY. */
+    public MessageScan(QueueCore core, Named queue, int partition, MessageView view, long deadlineNanos) {
+        this.core = core;
+        this.queue = queue;
+        this.place = core.admin().partitions().place(queue.topic(), partition);
+        this.source = new RecordSource(place, queue.queue().id());
+        this.view = view;
+        this.deadlineNanos = deadlineNanos;
+        if (view != MessageView.VIEW_DEAD) {
+            Waiting.await(
+                            core.dispatch().unacked(place, source.queue()),
+                            place.resource(),
+                            deadlineNanos,
+                            core.admin().nanos())
+                    .forEach(one -> unacked.put(one.offset(), one));
+        }
+    }
+
+    public Place place() {
+        return place;
+    }
+
+    /** Returns the leases by offset. Empty for a scan of dead messages. */
+    public Map<Long, UnackedMessage> unacked() {
+        return Collections.unmodifiableMap(unacked);
+    }
+
+    /** Scans a bounded range from an offset on. */
+    public Step step(long from) {
+        if (view == MessageView.VIEW_DEAD) {
+            return Step.of(place.shard().queues().dead(place.id(), source.queue(), from, STEP_MESSAGES));
+        }
+        if (view == MessageView.VIEW_UNACKED) {
+            return Step.of(unacked.tailMap(from).values().stream()
+                    .limit(STEP_MESSAGES)
+                    .map(this::leased)
+                    .toList());
+        }
+        try (Loaded<Step> loaded = load(memory -> waiting(from, memory))) {
+            return loaded.value();
+        }
+    }
+
+    /** Loads the records of the first messages, as far as the memory of one read allows. */
+    public Loaded<RecordSource.Selected> records(Caller caller, List<QueueRecord> messages) {
+        caller.require(Operation.READ, Resource.queue(queue.queue().name()));
+        TreeSet<Long> offsets = new TreeSet<>(Lists.transform(messages, QueueRecord::offset));
+        return load(memory -> source.get(offsets, memory));
+    }
+
+    private <T> Loaded<T> load(Function<ReadMemory, T> read) {
+        return core.loader()
+                .await(place.resource(), read, deadlineNanos, core.admin().nanos());
+    }
+
+    private long nowMicros() {
+        return TimeUnit.MILLISECONDS.toMicros(place.shard().time().nowMillis());
+    }
+
+    private QueueRecord leased(UnackedMessage lease) {
+        long sinceMicros = nowMicros() - TimeUnit.MILLISECONDS.toMicros(lease.ageMillis());
+        return new QueueRecord(
+                lease.offset(),
+                QueueRecord.State.LEASED,
+                lease.attempt(),
+                lease.failures(),
+                0,
+                null,
+                lease.reason(),
+                RecordFacts.NONE,
+                sinceMicros);
+    }
+
+    /** Merges the messages that have a row with those that are only in the log. */
+    private Step waiting(long from, ReadMemory memory) {
+        long first = new RowCounts(place, source.queue())
+                .firstWithoutRow(core.admin().partitions().image());
+        FoundRecords read = source.next(Math.max(from, first), queue.queue().settings(), memory);
+        NavigableMap<Long, QueueRecord> found = new TreeMap<>();
+        read.forEachUnsettled((offset, terms, record) -> found.put(
+                offset, QueueRecord.delayed(new QueueChange.Delayed(offset, terms.dueMicros(), terms.facts()), 0)));
+        // The rows are read last, so a message that gets one meanwhile is not missed.
+        Step rows = Step.of(place.shard().queues().goingOn(place.id(), source.queue(), from, STEP_MESSAGES));
+        rows.messages().forEach(row -> found.put(row.offset(), row));
+        long end = Math.min(rows.next(), read.isLast() ? Long.MAX_VALUE : read.next());
+        long now = nowMicros();
+        Step step = Step.of(found.headMap(end).values().stream()
+                .filter(one -> !unacked.containsKey(one.offset()))
+                .filter(one -> (one.dueMicros() > now) == (view == MessageView.VIEW_DELAYED))
+                .limit(STEP_MESSAGES)
+                .toList());
+        return new Step(step.messages(), Math.min(step.next(), end));
+    }
+}

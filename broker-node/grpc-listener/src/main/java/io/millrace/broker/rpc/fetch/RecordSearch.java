@@ -1,0 +1,164 @@
+package io.millrace.broker.rpc.fetch;
+
+import io.millrace.broker.rpc.call.Deadlines;
+import io.millrace.common.Faults;
+import io.millrace.v1.FetchPart;
+import io.millrace.v1.FetchRequest;
+import io.millrace.v1.FetchResponse;
+import io.millrace.v1.FetchResult;
+import io.millrace.v1.PartitionRange;
+import io.millrace.v1.SearchEnd;
+import io.millrace.v1.SearchRequest;
+import io.millrace.v1.SearchResponse;
+import io.millrace.v1.SubscribeResponse;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A subscription with limits in bytes and time. Each response has the ranges that follow its records, so a client can
+ * resume after any of them without a gap or a duplicate. Used by one thread at a time.
+ */
+final class RecordSearch implements StreamedRead<SearchResponse> {
+    private static final long DEFAULT_LIMIT = 100;
+    private static final long DEFAULT_BYTES = 4L << 30;
+    private static final long DEFAULT_MILLIS = 20_000;
+    private static final long MAX_MILLIS = 600_000;
+    private static final long PROGRESS_MILLIS = 200;
+
+    /** Larger than the reads of a subscription, since few of the records wait for the client. */
+    private static final int READ_BYTES = 1 << 20;
+
+    private final SearchPlan plan;
+    private final RecordMessages messages;
+    private final Deadlines deadlines;
+    private final long maxBytes;
+    private final long endNanos;
+    private final long startPosition;
+    private final long totalOffsets;
+
+    private FetchSubscription reading;
+    private FetchRequest asked = FetchRequest.getDefaultInstance();
+    private long scannedBytes;
+    private long progressDueNanos;
+    private boolean isDone;
+
+    /** Faults: INVALID_REQUEST. */
+    RecordSearch(SearchRequest request, SearchPlan plan, Deadlines deadlines) {
+        if (request.getLimit() < 0
+                || request.getMaxBytes() < 0
+                || request.getMaxMillis() < 0
+                || request.getMaxMillis() > MAX_MILLIS) {
+            throw Faults.invalid(
+                    plan.topic().resource(),
+                    "The limits of a search must not be negative, and it can take at most 10 minutes.");
+        }
+        this.plan = plan;
+        this.deadlines = deadlines;
+        this.messages = new RecordMessages(
+                request.getTopic(), new SearchFilter(request), orDefault(request.getLimit(), DEFAULT_LIMIT));
+        this.maxBytes = orDefault(request.getMaxBytes(), DEFAULT_BYTES);
+        this.progressDueNanos = deadlines.nanos().getAsLong();
+        this.endNanos =
+                progressDueNanos + TimeUnit.MILLISECONDS.toNanos(orDefault(request.getMaxMillis(), DEFAULT_MILLIS));
+        this.startPosition = plan.position();
+        this.totalOffsets = plan.remaining().stream()
+                .filter(PartitionRange::hasTo)
+                .mapToLong(range -> range.getTo() - range.getFrom())
+                .sum();
+        this.reading = nextReading();
+    }
+
+    private static long orDefault(long value, long standard) {
+        return value == 0 ? standard : value;
+    }
+
+    private FetchSubscription nextReading() {
+        return new FetchSubscription(plan.topic(), "", plan.nextPartitions(), messages, deadlines);
+    }
+
+    @Override
+    public RecordMessages messages() {
+        return messages;
+    }
+
+    @Override
+    public long tickMillis() {
+        return PROGRESS_MILLIS;
+    }
+
+    @Override
+    public @Nullable SearchResponse response(LongPredicate mayHold) {
+        if (isDone) {
+            return null;
+        }
+        for (SubscribeResponse found = messages.next(mayHold); found != null; found = messages.next(mayHold)) {
+            if (found.getRecordsCount() > 0) {
+                return progress().addAllRecords(found.getRecordsList()).build();
+            }
+        }
+        if (messages.missingBytes() > 0) {
+            return null;
+        }
+        long now = deadlines.nanos().getAsLong();
+        SearchEnd end = end(now);
+        isDone = end != SearchEnd.SEARCH_RUNNING;
+        return isDone || now - progressDueNanos >= 0 ? progress().setEnd(end).build() : null;
+    }
+
+    private SearchEnd end(long now) {
+        if (plan.partitions().stream().allMatch(SubscribedPartition::isDone)) {
+            return SearchEnd.SEARCH_COMPLETE;
+        }
+        if (messages.isFull()) {
+            return SearchEnd.SEARCH_MATCH_LIMIT;
+        }
+        if (scannedBytes >= maxBytes && plan.position() > startPosition) {
+            return SearchEnd.SEARCH_BYTE_LIMIT;
+        }
+        return now - endNanos >= 0 ? SearchEnd.SEARCH_TIME_LIMIT : SearchEnd.SEARCH_RUNNING;
+    }
+
+    private SearchResponse.Builder progress() {
+        progressDueNanos = deadlines.nanos().getAsLong() + TimeUnit.MILLISECONDS.toNanos(PROGRESS_MILLIS);
+        SearchResponse.Builder response = SearchResponse.newBuilder()
+                .setScannedOffsets(plan.position() - startPosition)
+                .setScannedBytes(scannedBytes)
+                .setTotalOffsets(totalOffsets)
+                .addAllRemaining(plan.remaining());
+        Integer keyPartition = plan.keyPartition();
+        return keyPartition == null ? response : response.setKeyPartition(keyPartition);
+    }
+
+    @Override
+    public boolean isDone() {
+        return isDone;
+    }
+
+    @Override
+    public FetchRequest next(int usualBytes, int maxWaitMillis) {
+        if (reading.isDone()) {
+            reading = nextReading();
+        }
+        asked = reading.next((int) Math.max(1, Math.min(READ_BYTES, maxBytes - scannedBytes)), maxWaitMillis);
+        return asked;
+    }
+
+    @Override
+    public boolean take(FetchResponse answer) {
+        FetchResponse.Builder rest = FetchResponse.newBuilder();
+        for (FetchResult result : answer.getResultsList()) {
+            scannedBytes += result.getBatches().size();
+            FetchPart part = asked.getParts(result.getPart());
+            long logStart = result.getError().getLogStart();
+            if (logStart > part.getOffset()) { // retention has overtaken the search
+                plan.partitions().stream()
+                        .filter(one -> one.number() == part.getPartition())
+                        .forEach(one -> one.readUpTo(logStart, -1));
+            } else {
+                rest.addResults(result);
+            }
+        }
+        return reading.take(rest.build());
+    }
+}

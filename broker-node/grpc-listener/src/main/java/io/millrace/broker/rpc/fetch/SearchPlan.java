@@ -1,0 +1,110 @@
+package io.millrace.broker.rpc.fetch;
+
+import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.produce.RecordRouter;
+import io.millrace.broker.rpc.call.PartitionRanges;
+import io.millrace.common.Faults;
+import io.millrace.v1.PartitionRange;
+import io.millrace.v1.SearchRequest;
+import io.millrace.v1.StartPoint;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The offsets that a search scans. Producers can write any key to any partition, so the partition of a key only goes
+ * first, unless the request excludes the others.
+ *
+ * @param keyPartition null: the search has no key, or the topic has no placement
+ */
+record SearchPlan(
+        Topic topic,
+        List<SubscribedPartition> partitions,
+        @Nullable Integer keyPartition) {
+    private static final int PARTITIONS_AT_ONCE = 256;
+
+    /** Blocks while it queries the leaders. */
+    static SearchPlan of(Topic topic, SearchRequest request, SubscribeStart offsets) {
+        Integer keyPartition = request.hasKey() && topic.placement() != Placement.CLIENT
+                ? new RecordRouter(topic).partitionOfKey(request.getKey().toByteArray())
+                : null;
+        List<PartitionRange> ranges = ranges(topic, request, keyPartition);
+        List<Integer> numbers =
+                ranges.stream().map(PartitionRange::getPartition).toList();
+        List<Long> ends = offsets.find(topic.name(), numbers, SubscribeStart.END);
+        List<Long> starts = offsets.find(topic.name(), numbers, start(request));
+        List<SubscribedPartition> partitions = new ArrayList<>();
+        for (int i = 0; i < ranges.size(); i++) {
+            PartitionRange range = ranges.get(i);
+            long open = request.getFollow() ? Long.MAX_VALUE : ends.get(i);
+            long from = Math.max(range.getFrom(), starts.get(i));
+            long to = range.hasTo() ? Math.min(range.getTo(), ends.get(i)) : open;
+            if (from < to) {
+                partitions.add(new SubscribedPartition(range.getPartition(), 0, from, to));
+            }
+        }
+        return new SearchPlan(topic, partitions, keyPartition);
+    }
+
+    private static List<PartitionRange> ranges(Topic topic, SearchRequest request, @Nullable Integer keyPartition) {
+        Map<Integer, List<PartitionRange>> all = PartitionRanges.byPartition(topic, request.getRangesList());
+        if (all.size() < request.getRangesCount()) {
+            throw Faults.invalid(topic.resource(), "A search can have only one range for each partition.");
+        }
+        if (!request.getKeyPartitionOnly()) {
+            return all.values().stream().flatMap(List::stream).toList();
+        }
+        if (keyPartition == null) {
+            throw Faults.invalid(
+                    topic.resource(),
+                    "Cannot determine the key's partition: that needs a key, and a placement other than CLIENT. Search all partitions instead.");
+        }
+        return all.getOrDefault(keyPartition, List.of());
+    }
+
+    private static StartPoint start(SearchRequest request) {
+        if (request.getFromMillis() > 0) {
+            return StartPoint.newBuilder()
+                    .setTimestampMillis(request.getFromMillis())
+                    .build();
+        }
+        return request.getFollow() && request.getRangesCount() == 0 && !request.hasFromMillis()
+                ? SubscribeStart.END
+                : StartPoint.newBuilder().setStart(true).build();
+    }
+
+    /** Returns the partitions to read together, until they are done. */
+    List<SubscribedPartition> nextPartitions() {
+        List<SubscribedPartition> open =
+                partitions.stream().filter(one -> !one.isDone()).toList();
+        if (open.stream().anyMatch(one -> one.end() == Long.MAX_VALUE)) {
+            return open;
+        }
+        return open.stream()
+                .filter(one -> Objects.equals(keyPartition, one.number()))
+                .findAny()
+                .map(List::of)
+                .orElse(open.subList(0, Math.min(open.size(), PARTITIONS_AT_ONCE)));
+    }
+
+    List<PartitionRange> remaining() {
+        return partitions.stream()
+                .filter(one -> !one.isDone())
+                .map(SearchPlan::remaining)
+                .toList();
+    }
+
+    private static PartitionRange remaining(SubscribedPartition partition) {
+        PartitionRange.Builder range =
+                PartitionRange.newBuilder().setPartition(partition.number()).setFrom(partition.next());
+        return (partition.end() == Long.MAX_VALUE ? range : range.setTo(partition.end())).build();
+    }
+
+    /** Returns a number that grows by one with each offset that is scanned. */
+    long position() {
+        return partitions.stream().mapToLong(SubscribedPartition::next).sum();
+    }
+}

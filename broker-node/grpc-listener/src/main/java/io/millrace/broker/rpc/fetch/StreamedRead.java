@@ -1,0 +1,34 @@
+package io.millrace.broker.rpc.fetch;
+
+import io.millrace.v1.FetchRequest;
+import io.millrace.v1.FetchResponse;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a {@link SubscribeStream} reads and sends. Used by one thread at a time.
+ *
+ * @param <R> the type of the responses
+ */
+interface StreamedRead<R> {
+    /** Returns the decoder of the batches that were read. */
+    RecordMessages messages();
+
+    /** Returns the next response, as {@link RecordMessages#next} does. */
+    @Nullable
+    R response(LongPredicate mayHold);
+
+    /** Whether the call ends, once there is no further response. */
+    boolean isDone();
+
+    /** Returns the next fetch, or throws the fault that has ended the read. */
+    FetchRequest next(int maxBytes, int maxWaitMillis);
+
+    /** Takes the answer to the last fetch. False: it has only temporary errors; retry after a pause. */
+    boolean take(FetchResponse answer);
+
+    /** Returns how often {@link #response} is called while a fetch waits; 0: never. */
+    default long tickMillis() {
+        return 0;
+    }
+}

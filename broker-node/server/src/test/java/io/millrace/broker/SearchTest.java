@@ -1,0 +1,223 @@
+package io.millrace.broker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.client.ConsumerRecord;
+import io.millrace.client.Header;
+import io.millrace.client.InvalidRequestException;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.NewTopic;
+import io.millrace.client.OffsetRange;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerConfig;
+import io.millrace.client.ProducerRecord;
+import io.millrace.client.RecordMetadata;
+import io.millrace.client.SearchBuilder;
+import io.millrace.client.SearchProgress;
+import io.millrace.client.SearchProgress.State;
+import io.millrace.client.Transactions;
+import io.millrace.record.Compression;
+import io.millrace.v1.SearchRequest;
+import io.millrace.v1.SubscribedRecord;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+final class SearchTest {
+    private static final AtomicInteger NAMES = new AtomicInteger();
+    private static TestBroker broker;
+    private static MillraceClient client;
+
+    private final String topic = "topic-" + NAMES.incrementAndGet();
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        broker = TestBroker.start(directory);
+        client = Millrace.connect("127.0.0.1:" + broker.port("grpc"));
+    }
+
+    @AfterAll
+    static void stop() {
+        client.close();
+        broker.close();
+    }
+
+    @BeforeEach
+    void createTopic() {
+        client.admin().createTopic(NewTopic.of(topic, 4));
+    }
+
+    private ProducerRecord record(String key, String value) {
+        return ProducerRecord.of(topic, key.getBytes(UTF_8), value.getBytes(UTF_8));
+    }
+
+    private static List<RecordMetadata> send(ProducerRecord... records) {
+        try (Producer producer = client.newProducer(
+                ProducerConfig.builder().compression(Compression.LZ4).build())) {
+            return Stream.of(records).map(producer::send).toList().stream()
+                    .map(CompletableFuture::join)
+                    .toList();
+        }
+    }
+
+    private static String value(ConsumerRecord record) {
+        return new String(Objects.requireNonNull(record.value()), UTF_8);
+    }
+
+    private static List<String> values(SearchBuilder search) {
+        List<String> found = new ArrayList<>();
+        SearchProgress end = search.run(record -> found.add(value(record)));
+        assertThat(end.state()).isEqualTo(State.COMPLETE);
+        assertThat(end.scannedOffsets()).isEqualTo(end.totalOffsets());
+        return found;
+    }
+
+    @Test
+    void findsAKeyInItsPartitionFirstAndThenWhereverElseItWasWritten() {
+        int home = send(record("ada", "home"), record("adam", "other")).get(0).partition();
+        send(IntStream.range(1, 4)
+                .mapToObj(i -> record("ada", "away").toPartition((home + i) % 4))
+                .toArray(ProducerRecord[]::new));
+        SearchBuilder search = client.search(topic).key("ada".getBytes(UTF_8));
+        assertThat(values(search)).containsExactly("home", "away", "away", "away");
+        assertThat(values(search.keyPartitionOnly())).containsExactly("home");
+    }
+
+    @Test
+    void aRecordHasToMatchAllConditions() {
+        List<Header> web = List.of(Header.of("source", "web"));
+        send(
+                record("a", "[1]").withHeaders(web),
+                record("b", "[2]").withHeaders(web),
+                record("WEB", "[1,0]"),
+                ProducerRecord.of(topic, null));
+        assertThat(values(client.search(topic).text("web", true))).hasSize(3);
+        assertThat(values(client.search(topic).text("WEB", false))).containsExactly("[1,0]");
+        assertThat(values(client.search(topic).header("source", null).field("0", "1")))
+                .containsExactly("[1]");
+        assertThat(values(client.search(topic).header("source", new byte[0]))).isEmpty();
+    }
+
+    @Test
+    void aTimeRangeFindsRecordsThatAreOutOfOrder() {
+        long base = System.currentTimeMillis() - 1_000;
+        send(IntStream.of(1, 5, 9, 2, 6, 7)
+                .mapToObj(time -> record("k", "" + time).atTime(base + time))
+                .toArray(ProducerRecord[]::new));
+        assertThat(values(client.search(topic)
+                        .since(Instant.ofEpochMilli(base + 5))
+                        .until(Instant.ofEpochMilli(base + 7))))
+                .containsExactly("5", "6");
+    }
+
+    @Test
+    void resumesAfterEachLimitWithoutGapsOrDuplicates() {
+        List<String> all = IntStream.range(0, 60).mapToObj(Integer::toString).toList();
+        send(all.stream().map(one -> record(one, one)).toArray(ProducerRecord[]::new));
+        Map.of(
+                        State.MATCH_LIMIT,
+                        client.search(topic).limit(7),
+                        State.BYTE_LIMIT,
+                        client.search(topic).maxBytes(1))
+                .forEach((limit, search) -> {
+                    List<String> found = new ArrayList<>();
+                    SearchProgress end = search.run(record -> found.add(value(record)));
+                    assertThat(end.state()).isEqualTo(limit);
+                    while (end.state() != State.COMPLETE) {
+                        end = search.ranges(end.remaining()).run(record -> found.add(value(record)));
+                    }
+                    assertThat(found).containsExactlyInAnyOrderElementsOf(all);
+                });
+    }
+
+    @Test
+    void omitsOpenAndAbortedRecords() {
+        send(record("k", "before"));
+        Transactions transactions = client.transactions(topic);
+        assertThatThrownBy(() -> transactions.run(open -> {
+                    open.send(record("k", "aborted"));
+                    open.flush();
+                    assertThat(values(client.search(topic))).containsExactly("before");
+                    throw new IOException("abort");
+                }))
+                .hasMessage("abort");
+        transactions.run(open -> open.send(record("k", "committed")));
+        await().untilAsserted(() -> assertThat(values(client.search(topic))).containsExactly("before", "committed"));
+    }
+
+    @Test
+    void followsUntilItsTimeLimitOrItsCancellation() {
+        send(record("k", "old"));
+        SearchBuilder search = client.search(topic).follow();
+        SearchProgress end = search.maxTime(Duration.ofMillis(50)).run(record -> {});
+        assertThat(end.state()).isEqualTo(State.TIME_LIMIT);
+        send(record("k", "new"));
+        assertThatThrownBy(() -> search.ranges(end.remaining())
+                        .maxTime(Duration.ofMinutes(10))
+                        .run(record -> {
+                            throw new IllegalStateException(value(record));
+                        }))
+                .hasMessage("new");
+        await().until(() -> broker.broker.core().fetches().waiting() == 0);
+    }
+
+    @Test
+    void searchesAllOfAValueThatItTruncates() {
+        send(record(
+                "k",
+                new Random(1)
+                        .ints(70_000)
+                        .mapToObj(Integer::toHexString)
+                        .collect(Collectors.joining("", "start", "needle"))));
+        List<SubscribedRecord> found = new ArrayList<>();
+        broker.fetch()
+                .search(SearchRequest.newBuilder()
+                        .setTopic(topic)
+                        .setText("needle")
+                        .setMaxValueBytes(5)
+                        .build())
+                .forEachRemaining(response -> found.addAll(response.getRecordsList()));
+        assertThat(found).singleElement().satisfies(one -> {
+            assertThat(one.getValue().toStringUtf8()).isEqualTo("start");
+            assertThat(one.getValueBytes()).isGreaterThan(500_000);
+        });
+    }
+
+    @Test
+    void refusesInvalidRequests() {
+        for (SearchBuilder search : List.of(
+                client.search(topic).keyPartitionOnly(),
+                client.search(topic).limit(-1),
+                client.search(topic).maxTime(Duration.ofHours(1)),
+                client.search(topic).text("x".repeat(1_025), false),
+                client.search(topic).field("", "x"),
+                client.search(topic).ranges(List.of(OffsetRange.of(4, 0))),
+                client.search(topic).ranges(List.of(new OffsetRange(0, 5, 4))),
+                client.search(topic).ranges(List.of(OffsetRange.of(0, 0), OffsetRange.of(0, 2))))) {
+            assertThatThrownBy(() -> values(search)).isInstanceOf(InvalidRequestException.class);
+        }
+    }
+}

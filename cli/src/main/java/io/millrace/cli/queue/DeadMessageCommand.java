@@ -1,0 +1,58 @@
+package io.millrace.cli.queue;
+
+import io.millrace.cli.command.ExitCode;
+import io.millrace.cli.command.ListingCommand;
+import io.millrace.cli.command.RangeOption;
+import io.millrace.cli.output.Figures;
+import io.millrace.cli.output.Table;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.QueueInspector;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** A command that selects dead messages, and prints their numbers by reason. */
+abstract class DeadMessageCommand extends ListingCommand {
+    @Parameters(paramLabel = "QUEUE", description = "Queue name.")
+    private String name = "";
+
+    @Option(names = "--reason", paramLabel = "REASON", description = "Only messages with exactly this reason.")
+    private @Nullable String reason;
+
+    @Mixin
+    private RangeOption range = new RangeOption();
+
+    @Option(names = "--dry-run", description = "Show the affected messages without changing anything.")
+    protected boolean dryRun;
+
+    /** @param effect ends the sentence that begins with the number of messages */
+    protected final ExitCode resolve(
+            MillraceClient client, QueueInspector.Action action, @Nullable String source, String effect) {
+        QueueInspector queue = client.queues().inspect(name);
+        QueueInspector.Selection which = new QueueInspector.Selection(range.ranges(), reason, source);
+        QueueInspector.Outcome outcome = dryRun ? queue.plan(action, which) : queue.resolve(action, which);
+        if (isForScripts()) {
+            printValue(outcome);
+        } else {
+            if (!outcome.groups().isEmpty()) {
+                Table table = new Table(">MESSAGES", "SOURCE", "REASON");
+                outcome.groups()
+                        .forEach(one -> table.row(
+                                Figures.count(one.messages()),
+                                one.source(),
+                                one.problem().isEmpty()
+                                        ? one.reason()
+                                        : (one.reason() + " (skipped: " + one.problem() + ")").strip()));
+                print(table);
+            }
+            print("queue " + name + ": " + Figures.count(outcome.messages(), "dead message") + effect
+                    + (outcome.skipped() == 0 ? "" : ", " + Figures.count(outcome.skipped()) + " skipped"));
+        }
+        return outcome.skipped() == 0 ? ExitCode.OK : ExitCode.FAILURE;
+    }
+
+    protected final String effect(String participle) {
+        return (dryRun ? " would be " : " ") + participle;
+    }
+}

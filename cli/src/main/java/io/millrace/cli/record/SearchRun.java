@@ -1,0 +1,85 @@
+package io.millrace.cli.record;
+
+import io.millrace.cli.command.ExitCode;
+import io.millrace.cli.command.RangeOption;
+import io.millrace.cli.command.Terminal;
+import io.millrace.cli.output.Figures;
+import io.millrace.cli.output.Progress;
+import io.millrace.cli.output.RecordFormat;
+import io.millrace.client.CancelledException;
+import io.millrace.client.ConsumerRecord;
+import io.millrace.client.MillraceException;
+import io.millrace.client.OffsetRange;
+import io.millrace.client.SearchBuilder;
+import io.millrace.client.SearchProgress;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Prints the matches and the progress of one search, and how to resume it. For one thread. */
+final class SearchRun {
+    private final Terminal terminal;
+    private final RecordFormat format;
+    private final Progress progress;
+    private final List<ConsumerRecord> unprinted = new ArrayList<>();
+    private List<OffsetRange> remaining = List.of();
+    private long matches;
+
+    SearchRun(Terminal terminal, RecordFormat format) {
+        this.terminal = terminal;
+        this.format = format;
+        this.progress = new Progress(terminal.err(), terminal.errIsTerminal(), terminal.nanos(), "records");
+    }
+
+    ExitCode run(SearchBuilder search) {
+        try {
+            SearchProgress end = search.run(unprinted::add, this::advanced);
+            progress.clear();
+            terminal.err()
+                    .println("found " + Figures.count(matches, "record") + " among "
+                            + Figures.count(end.scannedOffsets()) + " (" + Figures.bytes(end.scannedBytes()) + ") in "
+                            + Figures.duration(progress.elapsed()));
+            return switch (end.state()) {
+                case COMPLETE -> ExitCode.OK;
+                case MATCH_LIMIT -> stopped("reached --max", ExitCode.OK);
+                case BYTE_LIMIT -> stopped("reached --max-bytes", ExitCode.UNAVAILABLE);
+                case TIME_LIMIT, RUNNING -> stopped("reached --max-time", ExitCode.UNAVAILABLE);
+            };
+        } catch (CancelledException e) {
+            return stopped("was interrupted", ExitCode.UNAVAILABLE);
+        } catch (MillraceException e) {
+            var unused = stopped("failed", ExitCode.FAILURE);
+            throw e;
+        } catch (UncheckedIOException e) {
+            return ExitCode.OK; // Main reports a failed write, unless the pipe was closed
+        }
+    }
+
+    private ExitCode stopped(String how, ExitCode code) {
+        progress.clear();
+        if (!remaining.isEmpty()) {
+            terminal.err().println("the search " + how + "; to continue, repeat it with " + RangeOption.of(remaining));
+        }
+        return code;
+    }
+
+    private void advanced(SearchProgress now) {
+        try {
+            OutputStream out = new BufferedOutputStream(terminal.rawOut());
+            for (ConsumerRecord record : unprinted) {
+                progress.clear();
+                format.write(record, out);
+            }
+            out.flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        matches += unprinted.size();
+        unprinted.clear();
+        remaining = now.remaining();
+        progress.update(now.scannedOffsets(), (double) now.scannedOffsets() / Math.max(1, now.totalOffsets()));
+    }
+}

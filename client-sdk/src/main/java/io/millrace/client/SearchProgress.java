@@ -1,0 +1,43 @@
+package io.millrace.client;
+
+import io.millrace.v1.SearchResponse;
+import java.util.List;
+
+/**
+ * How far a search has come.
+ *
+ * @param scannedOffsets includes offsets without a record, such as transaction markers
+ * @param scannedBytes as stored
+ * @param remaining what was not scanned yet; pass it to {@link SearchBuilder#ranges} to resume, unless it is empty
+ */
+public record SearchProgress(
+        State state, long scannedOffsets, long totalOffsets, long scannedBytes, List<OffsetRange> remaining) {
+    public SearchProgress {
+        remaining = List.copyOf(remaining);
+    }
+
+    /** Whether the search has ended, and why. */
+    public enum State {
+        RUNNING,
+        COMPLETE,
+        MATCH_LIMIT,
+        BYTE_LIMIT,
+        TIME_LIMIT
+    }
+
+    static SearchProgress of(SearchResponse wire) {
+        State state = switch (wire.getEnd()) {
+            case SEARCH_RUNNING, UNRECOGNIZED -> State.RUNNING;
+            case SEARCH_COMPLETE -> State.COMPLETE;
+            case SEARCH_MATCH_LIMIT -> State.MATCH_LIMIT;
+            case SEARCH_BYTE_LIMIT -> State.BYTE_LIMIT;
+            case SEARCH_TIME_LIMIT -> State.TIME_LIMIT;
+        };
+        return new SearchProgress(
+                state,
+                wire.getScannedOffsets(),
+                wire.getTotalOffsets(),
+                wire.getScannedBytes(),
+                wire.getRemainingList().stream().map(OffsetRange::fromWire).toList());
+    }
+}
