@@ -284,7 +284,10 @@ abstract class InspectionCases {
                     .satisfies(one -> {
                         assertThat(one.client().protocol()).isEqualTo("grpc");
                         assertThat(one.client().prefetch()).isEqualTo(8);
-assertThat(client.clientConnections().describe(one.client().connectionId()).broker()).isEqualTo(broker(0).broker().id());
+                        assertThat(client.clientConnections()
+                                        .describe(one.client().connectionId())
+                                        .broker())
+                                .isEqualTo(broker(0).broker().id());
                     });
         }
     }

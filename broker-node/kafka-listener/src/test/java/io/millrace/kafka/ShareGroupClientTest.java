@@ -1,7 +1,5 @@
 package io.millrace.kafka;
 
-import io.millrace.v1.QueueServiceGrpc;
-import io.millrace.v1.ListConsumersRequest;
 import static io.millrace.kafka.ShareClients.commit;
 import static io.millrace.kafka.ShareClients.poll;
 import static io.millrace.kafka.ShareClients.take;
@@ -21,6 +19,8 @@ import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.DescribeGroupRequest;
+import io.millrace.v1.ListConsumersRequest;
+import io.millrace.v1.QueueServiceGrpc;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -93,8 +93,12 @@ class ShareGroupClientTest {
                         assertThat(one.groupState()).contains(GroupState.STABLE);
                     });
 
-            var request = ListConsumersRequest.newBuilder().setQueue(queuesOf(group).get(0).queue().name()).build();
-            assertThat(QueueServiceGrpc.newBlockingStub(broker.broker().channel()).listConsumers(request).getConsumersList())
+            var request = ListConsumersRequest.newBuilder()
+                    .setQueue(queuesOf(group).get(0).queue().name())
+                    .build();
+            assertThat(QueueServiceGrpc.newBlockingStub(broker.broker().channel())
+                            .listConsumers(request)
+                            .getConsumersList())
                     .anySatisfy(one -> {
                         assertThat(one.getUnacked()).isGreaterThanOrEqualTo(held.size());
                         assertThat(one.getClient().getProtocol()).isEqualTo("kafka");

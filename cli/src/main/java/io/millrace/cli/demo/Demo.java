@@ -91,6 +91,15 @@ public final class Demo {
         return checks;
     }
 
+    /** Adds data for a broker that is kept. */
+    void addExhibits() throws IOException, InterruptedException {
+        console.chapter("Add a group with lag and a queue with dead messages");
+        try (MillraceClient client = Millrace.connect(config())) {
+            new Exhibits(client, flights.events()).create();
+        }
+        console.say("group " + Exhibits.GROUP + " and queue " + Exhibits.QUEUE + " read the topic " + Exhibits.TOPIC);
+    }
+
     /**
      * Returns a configuration with long timeouts: the demo shows durability, not deadlines, and may run on a busy
      * machine.

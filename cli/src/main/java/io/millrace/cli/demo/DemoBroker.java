@@ -143,7 +143,11 @@ final class DemoBroker {
     }
 
     String metricsUrl() {
-        return "http://127.0.0.1:" + httpPort + "/metrics";
+        return consoleUrl() + "metrics";
+    }
+
+    String consoleUrl() {
+        return "http://127.0.0.1:" + httpPort + "/";
     }
 
     Path dataDirectory() {

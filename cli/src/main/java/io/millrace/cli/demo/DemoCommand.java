@@ -20,7 +20,10 @@ import picocli.CommandLine.Option;
 public final class DemoCommand extends TerminalCommand {
     private static final String EVENTS = "flights-200k.ndjson.gz";
 
-    @Option(names = "--keep", description = "Keep the broker running and keep its data after the demo.")
+    @Option(
+            names = "--keep",
+            description =
+                    "Keep the broker running, add a group with lag and a queue with dead messages, and print the console's address.")
     private boolean keep;
 
     @Option(

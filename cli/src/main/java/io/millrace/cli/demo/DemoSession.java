@@ -37,7 +37,11 @@ public record DemoSession(Demo.Console console, Setup setup) {
         Runtime.getRuntime().addShutdownHook(hook);
         boolean keep = false;
         try {
-            Checklist checks = new Demo(console, flights, broker).run();
+            Demo demo = new Demo(console, flights, broker);
+            Checklist checks = demo.run();
+            if (setup.keep()) {
+                demo.addExhibits();
+            }
             keep = setup.keep();
             if (!keep) {
                 broker.stop();
@@ -87,17 +91,21 @@ public record DemoSession(Demo.Console console, Setup setup) {
         String millrace = setup.millrace();
         console.chapter("Next steps");
         if (kept) {
+            console.say("Open the console: " + console.style().strong(broker.consoleUrl()));
             console.say("The broker is still running:");
             console.say("  export MILLRACE_BOOTSTRAP=" + broker.address());
             console.say("  " + millrace + " topic describe flights");
             console.say(
                     "  " + millrace + " consume flights --from time:" + FlightFacts.LATER + " --max 5 --format json");
             console.say("  " + millrace + " group positions demo flights");
+            console.say("  " + millrace + " search flights --key SFO --field destination=JFK --max 5");
+            console.say("  " + millrace + " group list --lag");
+            console.say("  " + millrace + " queue dead " + Exhibits.QUEUE);
             console.say("  curl -s " + broker.metricsUrl());
             console.say("To stop it and delete its data: kill " + broker.pid() + "; rm -r " + directory);
             return;
         }
-        console.say(millrace + " demo --keep              run the demo and keep the broker running");
+        console.say(millrace + " demo --keep              keep the broker running, and explore its console");
         console.say(millrace + " broker --data ./data     start your own broker");
         console.say(millrace + " --help                   list all commands");
         console.say("README.md and docs/                 read about the design and the guarantees");

@@ -1,11 +1,11 @@
 package io.millrace.broker.rpc.queue;
 
-import io.millrace.broker.net.ConnectedClient;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Lane;
+import io.millrace.broker.net.ConnectedClient;
 import io.millrace.broker.queue.worker.Reservation;
 import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.rpc.call.CallReset;
@@ -97,7 +97,7 @@ abstract class DeliveryStream extends ClientStream<WorkRequest, WorkResponse> {
         }
         return QueueClient.newBuilder()
                 .setProtocol("grpc")
-.setConnectionId(connection.id().toString())
+                .setConnectionId(connection.id().toString())
                 .setTag(hello.getClientId())
                 .setPrefetch(hello.getPrefetch())
                 .build();

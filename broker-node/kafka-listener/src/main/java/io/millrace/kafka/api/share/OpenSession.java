@@ -175,7 +175,8 @@ final class OpenSession {
             throw ShareQueues.notReady(topic.resource());
         }
         lockMillis = Math.toIntExact(queue.settings().leaseMillis());
-        WorkerOptions options = WorkerOptions.DEFAULT.withClient("kafka", call.link().client().id().toString(), call.clientId(), 0);
+        WorkerOptions options = WorkerOptions.DEFAULT.withClient(
+                "kafka", call.link().client().id().toString(), call.clientId(), 0);
         return new ShareSession.Source(
                 queue.id(),
                 TimeUnit.MILLISECONDS.toNanos(lockMillis),
