@@ -66,6 +66,7 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snappy-java.version>1.1.10.12</snappy-java.version>
+    <spring-boot-4.version>4.2.1</spring-boot-4.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
 
     <!-- Checks: Error Prone 2.42 is the last that runs on JDK 17, and NullAway 0.14.3 fits it. -->

@@ -15,7 +15,6 @@
   <properties>
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <spring-3.version>6.2.19</spring-3.version>
-    <spring-boot-4.version>4.2.1</spring-boot-4.version>
     <jackson-3.version>3.1.9</jackson-3.version>
   </properties>
 

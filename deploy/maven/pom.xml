@@ -224,6 +224,8 @@
                   <include>com.fasterxml.jackson.dataformat:*</include>
                   <include>org.yaml:snakeyaml</include>
                   <include>org.hdrhistogram:HdrHistogram</include>
+                  <include>org.apache.kafka:kafka-clients</include>
+                  <include>at.yawk.lz4:lz4-java</include>
                 </includes>
                 <excludes>
                   <exclude>io.millrace:millrace-client-sdk</exclude>
@@ -241,6 +243,22 @@
                   <artifact>com.google.api.grpc:*</artifact>
                   <includes>
                     <include>com/google/rpc/**</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <!-- The codec of the Kafka listener. The application has its own version of the client. -->
+                  <artifact>org.apache.kafka:kafka-clients</artifact>
+                  <includes>
+                    <include>org/apache/kafka/**/*.class</include>
+                  </includes>
+                  <excludes>
+                    <exclude>org/apache/kafka/shaded/**</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <artifact>at.yawk.lz4:lz4-java</artifact>
+                  <includes>
+                    <include>**/*.class</include>
                   </includes>
                 </filter>
                 <filter>
@@ -319,6 +337,14 @@
                   <pattern>org.HdrHistogram</pattern>
                   <shadedPattern>io.millrace.testkit.shaded.org.HdrHistogram</shadedPattern>
                 </relocation>
+                <relocation>
+                  <pattern>org.apache.kafka</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.org.apache.kafka</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>net.jpountz</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.net.jpountz</shadedPattern>
+                </relocation>
                 <!-- The client has classes of these names, made for its own protobuf. -->
                 <relocation>
                   <pattern>io.millrace.v1</pattern>
@@ -343,6 +369,26 @@
                 <relocation>
                   <pattern>io.millrace.record</pattern>
                   <shadedPattern>io.millrace.testkit.shaded.record</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.millrace.fields</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.fields</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.millrace.management</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.management</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.millrace.output</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.output</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.millrace.text</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.text</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.millrace.tls</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.tls</shadedPattern>
                 </relocation>
               </relocations>
               <transformers>

@@ -4,13 +4,13 @@
 #
 #   integration-tests/show/first-program.sh                  with the archive that deploy/release.sh has built
 #   integration-tests/show/first-program.sh --archive FILE
-#   integration-tests/show/first-program.sh --only maven,gradle,boot3,boot4,grpc,javac,python,node
+#   integration-tests/show/first-program.sh --only maven,gradle,boot3,boot4,kit3,kit4,grpc,javac,python,node
 #
 # Needs a JDK 17, mvn, python3 with venv, node with npm, curl; and gradle, which is left out where it is missing. Ends with exit code 0 only where every program worked.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-ARCHIVE="" ONLY=""
+ARCHIVE="" ONLY="" SOURCES="$PWD"
 while [ $# -gt 0 ]; do
   case "$1" in
     --archive) ARCHIVE="$(realpath "${2:?}")"; shift ;;
@@ -175,6 +175,21 @@ boot() { # VERSION
 boot3() { boot 3.5.16; }
 boot4() { boot 4.2.1; }
 
+# The page's tests, with the published test kit beside the application's own Kafka client.
+kit() { # BOOT-VERSION GROUP:ARTIFACT...
+  local version="$1" dependencies each; shift
+  dependencies="$(block testing.md xml millrace-test-kit | tr -d '\n')"
+  for each in "$@" org.springframework.boot:spring-boot-starter-test; do dependencies+="$(dependency "${each%:*}" "${each#*:}")"; done
+  project "$dependencies" "<parent><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId><version>$version</version></parent>"
+  mkdir -p src/test/java
+  for each in SpringKafkaTest SpringAmqpTest; do
+    grep -v FullStage "$SOURCES/test-kit/src/test/java/io/millrace/testkit/$each.java" > "src/test/java/$each.java"
+  done
+  "${MAVEN[@]}" test -Dspring.kafka.producer.compression-type=lz4 && echo "both tests passed"
+}
+kit3() { kit 3.5.16 org.springframework.kafka:spring-kafka org.springframework.boot:spring-boot-starter-amqp; }
+kit4() { kit 4.2.1 org.springframework.boot:spring-boot-starter-kafka org.springframework.boot:spring-boot-starter-rabbitmq; }
+
 python() {
   python3 -m venv .venv && .venv/bin/pip install -q grpcio grpcio-tools || return
   .venv/bin/python -m grpc_tools.protoc -I"$HOME_OF_RELEASE/proto/src/main/protobuf" --python_out=. --grpc_python_out=. "$HOME_OF_RELEASE"/proto/src/main/protobuf/millrace/v1/*.proto
@@ -198,6 +213,8 @@ else echo "  left out: a Gradle project, since there is no gradle on the path"; 
 program grpc "a gRPC application with a protobuf of its own" grpc "${TRIED[@]}" "own service: SERVING" "read: own protobuf" "protobuf-java-3.25"
 program boot3 "a Spring Boot 3.5 application" boot3 "stored at" "billed ada" "thanked ada" '"status":"UP"'
 program boot4 "a Spring Boot 4 application" boot4 "stored at" "billed ada" "thanked ada" '"status":"UP"'
+program kit3 "the test kit with Spring Boot 3.5" kit3 "both tests passed"
+program kit4 "the test kit with Spring Boot 4" kit4 "both tests passed"
 program python "Python" python "published 3" "billed eve" "sent tea for eve"
 program node "Node" node_js "published 3" "billed eve" "sent tea for eve"
 

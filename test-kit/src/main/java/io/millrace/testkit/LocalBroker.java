@@ -43,7 +43,7 @@ final class LocalBroker implements AutoCloseable {
                         any -> Long.MAX_VALUE,
                         ProcessHandle.current().pid()));
         clock.stir().watch(() -> !broker.isAtRest());
-        tidying = new Tidying(bootstrap());
+        tidying = new Tidying(address("grpc"));
     }
 
     private static BrokerConfig config(Path directory) {
@@ -51,17 +51,25 @@ final class LocalBroker implements AutoCloseable {
                 .set("data-directory", directory.toString())
                 .set("listen.port", "0")
                 .set("http.port", "0")
+                .set("kafka.port", "0")
+                .set("amqp.port", "0")
+                .set("kafka.group-initial-delay", "0s")
                 .set("storage.segment-bytes", "4MiB")
                 .set("stop.grace", "1s")
                 .load();
     }
 
-    private String bootstrap() {
-        return broker.host() + ":" + broker.grpcPort();
+    private String address(String listener) {
+        return broker.clientPorts().stream()
+                .filter(port -> port.name().equals(listener))
+                .map(port -> port.host() + ":" + port.number())
+                .findFirst()
+                .orElseThrow();
     }
 
     Sandbox sandbox() {
-        return new Sandbox(bootstrap(), clock, tidying, sandboxes.incrementAndGet());
+        return new Sandbox(
+                address("grpc"), address("kafka"), address("amqp"), clock, tidying, sandboxes.incrementAndGet());
     }
 
     @Override

@@ -14,23 +14,28 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The environment of one test: uniquely named topics and groups on the shared broker, a client, and the clock. Its
- * topics and groups are deleted when the test ends. Thread safe.
+ * topics, groups and virtual host are deleted when the test ends. Thread safe.
  */
 public final class Sandbox implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Sandbox.class);
 
     private final String bootstrap;
+    private final String kafkaAddress;
+    private final String amqpAddress;
     private final TestClock clock;
     private final Tidying tidying;
     private final String suffix;
     private final List<Guest> guests = new ArrayList<>();
     private @Nullable MillraceClient client;
+    private @Nullable String virtualHost;
 
     /** A client of this sandbox. */
     private record Guest(MillraceClient client, ClientTime time, Line line) {}
 
-    Sandbox(String bootstrap, TestClock clock, Tidying tidying, int number) {
+    Sandbox(String bootstrap, String kafkaAddress, String amqpAddress, TestClock clock, Tidying tidying, int number) {
         this.bootstrap = bootstrap;
+        this.kafkaAddress = kafkaAddress;
+        this.amqpAddress = amqpAddress;
         this.clock = clock;
         this.tidying = tidying;
         this.suffix = "-" + number;
@@ -67,6 +72,25 @@ public final class Sandbox implements AutoCloseable {
      */
     public String bootstrap() {
         return bootstrap;
+    }
+
+    /** Returns {@code bootstrap.servers} for Kafka clients. All tests share their topics and groups, so use {@link #name}. */
+    public String kafkaBootstrapServers() {
+        return kafkaAddress;
+    }
+
+    /** Returns the URI for AMQP clients. It selects the {@link #virtualHost}, so queues and exchanges can have any name. */
+    public String amqpUri() {
+        return "amqp://guest:guest@" + amqpAddress + "/" + virtualHost();
+    }
+
+    /** Returns the name of this test's own virtual host. Millrace clients can use it as their namespace. */
+    public synchronized String virtualHost() {
+        if (virtualHost == null) {
+            client().namespaces().create(name("test"));
+            virtualHost = name("test");
+        }
+        return virtualHost;
     }
 
     /** Creates an additional client that simulates another process. It must be configured with {@link #bootstrap}. */
@@ -106,7 +130,7 @@ public final class Sandbox implements AutoCloseable {
         throw new IllegalArgumentException("the client does not belong to this sandbox");
     }
 
-    /** Closes this sandbox's clients and deletes its topics and groups. */
+    /** Closes this sandbox's clients and deletes its topics, groups and virtual host. */
     @Override
     public synchronized void close() {
         for (Guest guest : guests) {
@@ -119,5 +143,9 @@ public final class Sandbox implements AutoCloseable {
         }
         guests.clear();
         tidying.deleteAll(suffix);
+        if (virtualHost != null) {
+            tidying.deleteNamespace(virtualHost);
+            virtualHost = null;
+        }
     }
 }

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * The clock of the test broker and its clients. It runs in real time, and a test can also advance it. Thread safe;
  * concurrent tests share it.
  *
- * <p>It drives group session timeouts, handler retries, and the age of records and producers. It does not drive request
- * timeouts, so advancing it never fails a pending call.
+ * <p>It drives group session timeouts, handler retries, message delays and expiry, and the age of records and
+ * producers. It does not drive request timeouts or the sessions of Kafka and AMQP clients, so advancing it never fails
+ * a pending call.
  */
 public final class TestClock implements Time {
     /** While the clock advances, each leap is at most this fraction of the distance covered so far: an eighth. */

@@ -32,16 +32,47 @@ final class Tidying implements AutoCloseable {
 
     /** Deletes all topics and groups whose names end with the suffix. */
     void deleteAll(String suffix) {
+        later(() -> deleteContent(client, suffix));
+    }
+
+    /** Deletes a namespace with its content, which also closes its AMQP connections. */
+    void deleteNamespace(String name) {
+        later(() -> {
+            try (MillraceClient inside =
+                    Millrace.connect(client.config().toBuilder().namespace(name).build())) {
+                deleteContent(inside, "");
+            }
+            client.namespaces().delete(name);
+        });
+    }
+
+    private static void deleteContent(MillraceClient owner, String suffix) {
+        owner.admin().listTopics().stream()
+                .map(TopicDescription::name)
+                .filter(name -> name.endsWith(suffix))
+                .forEach(name -> deleteTopic(owner, name));
+        owner.groups().list().groups().stream()
+                .map(GroupSummary::name)
+                .filter(name -> name.endsWith(suffix))
+                .forEach(name -> owner.groups().delete(name, true));
+    }
+
+    /** The broker deletes the topic of a temporary queue by itself. */
+    private static void deleteTopic(MillraceClient owner, String name) {
+        try {
+            owner.admin().deleteTopic(name);
+        } catch (MillraceException e) {
+            if (owner.admin().listTopics().stream()
+                    .anyMatch(topic -> topic.name().equals(name))) {
+                throw e;
+            }
+        }
+    }
+
+    private void later(Runnable deletion) {
         thread.execute(() -> {
             try {
-                client.admin().listTopics().stream()
-                        .map(TopicDescription::name)
-                        .filter(name -> name.endsWith(suffix))
-                        .forEach(client.admin()::deleteTopic);
-                client.groups().list().groups().stream()
-                        .map(GroupSummary::name)
-                        .filter(name -> name.endsWith(suffix))
-                        .forEach(name -> client.groups().delete(name, true));
+                deletion.run();
             } catch (MillraceException e) {
                 if (!thread.isShutdown()) {
                     LOG.warn("Failed to delete the topics and groups of a finished test: {}", e.getMessage());

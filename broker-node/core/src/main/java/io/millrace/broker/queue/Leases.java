@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class Leases {
     static final long NEVER = Long.MAX_VALUE;
 
+    private static final long MIN_SKIP_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final Map<Long, Lease> byOffset = new HashMap<>();
 
     /** The known holder of each lease. */
@@ -22,6 +25,9 @@ final class Leases {
 
     /** No lease expires before this time. */
     private long nextEndNanos = NEVER;
+
+    /** How far the time of leases was ahead of the machine's clock when that was last noted. */
+    private OptionalLong aheadNanos = OptionalLong.empty();
 
     @Nullable
     Lease get(long offset) {
@@ -47,6 +53,24 @@ final class Leases {
         uncount(lease);
         lease.extend(by, endNanos);
         holders.add(by);
+    }
+
+    /**
+     * Restarts the leases of protocol listeners if the time of leases has skipped ahead, as the test kit's clock does.
+     * Listeners extend their leases by the machine's clock, so they could not do it in time.
+     */
+    void restartAfterSkip(long nowNanos, long machineNanos, long leaseNanos) {
+        long ahead = nowNanos - machineNanos;
+        if (aheadNanos.isPresent() && ahead - aheadNanos.getAsLong() < MIN_SKIP_NANOS) {
+            return;
+        }
+        aheadNanos = OptionalLong.of(ahead);
+        for (Lease lease : byOffset.values()) {
+            Worker holder = lease.holder();
+            if (holder != null && holder.options().isListener()) {
+                lease.extend(holder, nowNanos + leaseNanos);
+            }
+        }
     }
 
     /** Marks the leases of a worker as unclaimed, since their deliveries may have been lost with its stream. */

@@ -258,6 +258,7 @@ public final class PartitionFeed {
         later.readOn();
         takeLater();
         long now = thread.nanos();
+        known.leases().restartAfterSkip(now, thread.machineNanos(), queue.leaseNanos());
         ends.takeBack(now);
         if (!isStrict || isLoaded()) {
             dispatcher.elect();
