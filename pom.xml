@@ -52,6 +52,8 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <kafka.version>4.4.0</kafka.version>
+    <!-- Also in the console's Pages.java, and in .ci/lint/package.json. -->
+    <lit-html.version>3.3.2</lit-html.version>
     <logback.version>1.5.38</logback.version>
     <lz4-java.version>1.14.0</lz4-java.version>
     <micrometer.version>1.17.2</micrometer.version>
@@ -224,6 +226,18 @@
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>${gson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.webjars.npm</groupId>
+        <artifactId>lit-html</artifactId>
+        <version>${lit-html.version}</version>
+        <exclusions>
+          <!-- Only type declarations. -->
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>

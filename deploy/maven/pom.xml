@@ -223,6 +223,7 @@
                   <include>com.fasterxml.jackson.core:*</include>
                   <include>com.fasterxml.jackson.dataformat:*</include>
                   <include>org.yaml:snakeyaml</include>
+                  <include>org.webjars.npm:lit-html</include>
                   <include>org.hdrhistogram:HdrHistogram</include>
                   <include>org.apache.kafka:kafka-clients</include>
                   <include>at.yawk.lz4:lz4-java</include>

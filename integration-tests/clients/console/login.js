@@ -1,4 +1,4 @@
-// Logs in to the console of a secured broker as a person would, and takes pictures: light, dark, and as on a phone.
+// Logs in to the console of a secured broker as a person would, and takes pictures: desktop and phone, light and dark.
 //
 //   node login.js https://localhost:7071 /tmp/pictures ann PASSWORD-FILE bob http://localhost:8071
 //
@@ -6,81 +6,42 @@
 // of an open broker. Both consoles must refuse other sites.
 
 import assert from 'node:assert/strict';
-import { mkdirSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { chromium } from 'playwright-core';
 import { refusesOthers, SECOND_NAME_OPTIONS } from './other-sites.js';
+import { DEVICES, base, buttonIn, go, inspect, inspectAll, linkIn, logIn, onPage, withBrowser } from './support.js';
 
-const [base, pictures, ann, passwordFile, bob, openBase] = process.argv.slice(2);
+const [ann, passwordFile, bob, openBase] = process.argv.slice(4);
 const password = (await readFile(passwordFile, 'utf8')).trim();
-const axe = await readFile(fileURLToPath(import.meta.resolve('axe-core/axe.min.js')), 'utf8');
-mkdirSync(pictures, { recursive: true });
 
-const LOOKS = {
-  light: { colorScheme: 'light', viewport: { width: 1280, height: 860 } },
-  dark: { colorScheme: 'dark', viewport: { width: 1280, height: 860 } },
-  phone: { colorScheme: 'light', viewport: { width: 390, height: 844 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true },
-};
-
-async function picture(page, name) {
-  await page.screenshot({ path: join(pictures, `${name}.png`), fullPage: true });
-  const isWide = await page.evaluate(() => document.documentElement.scrollWidth > document.documentElement.clientWidth);
-  assert.equal(isWide, false, `${name} fits into the window`);
-  await page.evaluate(axe);
-  const found = await page.evaluate(() => window.axe.run(document));
-  const serious = found.violations.filter((one) => ['serious', 'critical'].includes(one.impact));
-  assert.deepEqual(serious.map((one) => `${one.id}: ${one.nodes.map((node) => node.html).slice(0, 3).join(' ')}`), [], `${name} is accessible`);
-}
-
-async function logIn(page, user, text) {
-  await page.getByLabel('User').fill(user);
-  await page.getByLabel('Password').fill(text);
-  await page.keyboard.press('Enter');
-}
-
-async function everyStep(browser, look) {
-  // The certificate of the test has its own authority. The rules of the page would keep the checker out.
-  const context = await browser.newContext({ ...LOOKS[look], ignoreHTTPSErrors: true, bypassCSP: true });
-  const page = await context.newPage();
-  const problems = [];
-  page.on('pageerror', (error) => problems.push(String(error)));
-
-  await page.goto(`${base}/#/topic/orders/partitions`);
-  await page.getByRole('heading', { name: 'Log in' }).waitFor();
-  await picture(page, `login-${look}`);
+async function loginAndLogout(page) {
+  await go(page, '#/topic/orders/partitions');
   await logIn(page, ann, 'a wrong password');
   await page.getByText('Incorrect user name or password.').waitFor();
-  await picture(page, `login-wrong-${look}`);
+  await inspect(page, 'login-wrong');
 
+  // The login leads to the page that was open.
   await logIn(page, ann, password);
-  await page.getByRole('heading', { name: 'orders' }).waitFor();
-  assert.match(page.url(), /#\/topic\/orders\/partitions$/, 'the login leads to the page that was open');
   await page.getByText(ann, { exact: true }).waitFor();
-  await page.getByRole('columnheader', { name: 'Partition', exact: true }).waitFor();
-  await picture(page, `logged-in-${look}`);
+  await linkIn(page, 'Partition 0').waitFor();
+  await inspect(page, 'logged-in');
 
   // The login ends while a page is open.
-  await context.clearCookies();
-  await page.getByRole('heading', { name: 'Log in' }).waitFor();
+  await page.context().clearCookies();
   await logIn(page, bob, password);
-  await page.getByRole('heading', { name: 'orders' }).waitFor();
-  assert.match(page.url(), /#\/topic\/orders\/partitions$/);
+  await linkIn(page, 'Partition 0').waitFor();
+  await inspectAll(
+    page,
+    { overview: '#/', topics: '#/topics', groups: '#/groups', queues: '#/queues', brokers: '#/brokers' },
+    'few-rights-',
+  );
 
-  for (const [name, hash] of Object.entries({ overview: '#/', topics: '#/topics', groups: '#/groups', queues: '#/queues', brokers: '#/brokers' })) {
-    await page.goto(`${base}/${hash}`);
-    await page.waitForFunction(() => document.querySelector('main h1') && !document.querySelector('.loading'), null, { polling: 100 });
-    assert.equal(await page.locator('.problem').count(), 0, `${name} has no error for a user with few rights: ${await page.locator('.problem').allTextContents()}`);
-    await picture(page, `few-rights-${name}-${look}`);
-  }
-
-  await page.getByRole('button', { name: 'Log out' }).click();
-  await page.getByRole('heading', { name: 'Log in' }).waitFor();
-  assert.deepEqual((await context.cookies()).filter((one) => one.value), [], 'no cookie remains');
-  assert.deepEqual(problems, [], `no errors in the browser (${look})`);
-  await context.close();
-  console.log(`${look}: login, wrong password, end of the login and logout work`);
+  await buttonIn(page, 'Log out').click();
+  await buttonIn(page, 'Log in').waitFor();
+  assert.deepEqual(
+    (await page.context().cookies()).filter((one) => one.value),
+    [],
+    'no cookie remains',
+  );
 }
 
 async function otherSites(browser) {
@@ -95,11 +56,8 @@ async function otherSites(browser) {
   await context.close();
 }
 
-const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox', ...SECOND_NAME_OPTIONS] });
-try {
+await withBrowser(async (browser) => {
   await otherSites(browser);
-  for (const look of Object.keys(LOOKS)) await everyStep(browser, look);
-  console.log('the login works');
-} finally {
-  await browser.close();
-}
+  for (const device of Object.keys(DEVICES)) await onPage(browser, device, loginAndLogout);
+}, SECOND_NAME_OPTIONS);
+console.log('the login works');

@@ -11,10 +11,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console in a real browser, by a script that uses it as a person would. Its pictures stay in {@code target/console}. */
+/** The console in a real browser, by scripts that use it as a person would. Their pictures stay in {@code target/console}. */
 @FullStage
 final class ConsoleIT {
     private static final Path SCRIPT = Path.of("clients/console").toAbsolutePath();
@@ -25,23 +27,60 @@ final class ConsoleIT {
     Path directory;
 
     @Test
-    void worksInABrowser() throws Exception {
-        boolean isInstalled = Files.isDirectory(SCRIPT.resolve("node_modules")) && Files.isExecutable(CHROMIUM);
-        assumeTrue(
-                System.getenv("CI") != null || isInstalled, "npm ci has not run in " + SCRIPT + ", or Chromium misses");
+    void actsOnKafkaAndAmqpClients() throws Exception {
+        run("console.js", false, "--clients");
+    }
+
+    @Test
+    void managesAccessAndNamesMissingRights() throws Exception {
+        run("access.js", true);
+    }
+
+    /** Prints how long pages take with many topics. */
+    @Test
+    @EnabledIfSystemProperty(named = "millrace.topics", matches = "\\d+")
+    void measuresPagesWithManyTopics() throws Exception {
+        run("scale.js", false, System.getProperty("millrace.topics"));
+    }
+
+    private void run(String script, boolean isSecured, String... options) throws Exception {
+        boolean isInstalled = Files.isExecutable(CHROMIUM)
+                && Stream.of("console", "kafka", "amqp")
+                        .allMatch(name ->
+                                Files.isDirectory(SCRIPT.resolveSibling(name).resolve("node_modules")));
+        assumeTrue(System.getenv("CI") != null || isInstalled, "Chromium or npm packages are missing: run .ci/install");
         Path output = directory.resolve("output.txt");
         // A browser drops its requests when an interface comes or goes, and other tests make networks meanwhile.
         try (Network network = Network.of(1);
                 ForkedBroker broker = ForkedBroker.in(directory.resolve("broker"))
+                        .with(
+                                "--set",
+                                "kafka.port=0",
+                                "--set",
+                                "amqp.port=0",
+                                "--set",
+                                "security=" + (isSecured ? "on" : "off"))
                         .under(network.wrapper(1).toArray(String[]::new))
                         .start()) {
+            String url = (isSecured ? "https" : "http") + "://127.0.0.1:" + broker.httpPort();
             List<String> command = new ArrayList<>(network.wrapper(1));
-            command.addAll(List.of("node", "console.js", "http://127.0.0.1:" + broker.httpPort(), PICTURES.toString()));
-            Process browser = new ProcessBuilder(command)
+            command.addAll(List.of("node", script, url, PICTURES.toString()));
+            command.addAll(List.of(options));
+            ProcessBuilder builder = new ProcessBuilder(command)
                     .directory(SCRIPT.toFile())
                     .redirectErrorStream(true)
-                    .redirectOutput(output.toFile())
-                    .start();
+                    .redirectOutput(output.toFile());
+            if (isSecured) {
+                builder.environment()
+                        .put(
+                                "NODE_EXTRA_CA_CERTS",
+                                broker.data().resolve("tls/ca.pem").toString());
+                builder.environment()
+                        .put(
+                                "ADMIN_TOKEN_FILE",
+                                broker.data().resolve("admin.token").toString());
+            }
+            Process browser = builder.start();
             try {
                 boolean hasEnded = browser.waitFor(10, TimeUnit.MINUTES);
                 String printed = Files.readString(output);
@@ -49,6 +88,7 @@ final class ConsoleIT {
                 assertThat(hasEnded).as("the script ends: %s", printed).isTrue();
                 assertThat(browser.exitValue()).as(printed).isZero();
             } finally {
+                browser.descendants().forEach(ProcessHandle::destroyForcibly);
                 browser.destroyForcibly();
             }
         }

@@ -22,8 +22,10 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -82,6 +84,25 @@ class ConsoleTest {
         assertThat(send(at("/nothing.js")).statusCode()).isEqualTo(404);
         assertThat(raw("GET /../Console.class HTTP/1.1", "Host: localhost")).startsWith("HTTP/1.1 404");
         assertThat(send(at("/livez")).statusCode()).isEqualTo(200);
+    }
+
+    @Test
+    void servesEveryModuleThatItImports() throws Exception {
+        Pattern imports = Pattern.compile("from ?['\"](\\.[^'\"]+)");
+        List<URI> modules = new ArrayList<>(List.of(at("/main.js").build().uri()));
+        HttpClient client = HttpClient.newHttpClient();
+        for (int i = 0; i < modules.size(); i++) {
+            URI module = modules.get(i);
+            var response = client.send(HttpRequest.newBuilder(module).build(), HttpResponse.BodyHandlers.ofString());
+            assertThat(response.statusCode()).as(module.getPath()).isEqualTo(200);
+            imports.matcher(response.body())
+                    .results()
+                    .map(found -> module.resolve(found.group(1)))
+                    .filter(found -> !modules.contains(found))
+                    .forEach(modules::add);
+        }
+        assertThat(modules).extracting(URI::getPath).contains("/pages/topics.js", "/lit-html/lit-html.js");
+        assertThat(raw("GET /pages/../main.js HTTP/1.1", "Host: localhost")).startsWith("HTTP/1.1 404");
     }
 
     @Test

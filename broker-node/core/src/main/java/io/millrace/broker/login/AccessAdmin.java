@@ -393,6 +393,9 @@ public final class AccessAdmin {
      */
     public Rules.Decision explain(Caller caller, String user, Operation operation, Resource resource) {
         Access access = requireSecured(caller);
+        if (user.isEmpty()) {
+            return access.decide(caller, operation, resource);
+        }
         Login login = caller.login();
         if (!user.equals(caller.user())) {
             Resource scope = resource.kind().isInNamespace() ? Resource.namespace(caller.namespace()) : resource;

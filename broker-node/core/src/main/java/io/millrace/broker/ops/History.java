@@ -1,5 +1,7 @@
 package io.millrace.broker.ops;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.name.Namespace;
@@ -14,16 +16,21 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * The last hour of a broker's metrics, for users without a monitoring system. Its memory is bounded: 8 MB at most.
- * Thread safe.
+ * The last hour of a broker's metrics, for users without a monitoring system. Its memory is bounded: 8 MB at most,
+ * and the newest sample. Thread safe.
  */
 public final class History {
     public static final Duration STEP = Duration.ofSeconds(15);
 
     static final int SAMPLES = 240;
 
-    /** Maximum number of series; beyond it, new ones are left out. */
+    /** Maximum number of series with a history. Of further ones, only the newest value is kept. */
     static final int MAX_SERIES = 4_000;
+    /** The same for one metric, so that many topics leave room for groups, queues and the broker. */
+    static final int MAX_OF_A_METRIC = 1_000;
+
+    @GuardedBy("this")
+    private Map<Name, Double> newestOnly = new HashMap<>();
 
     @GuardedBy("this")
     private final Map<Name, Ring> rings = new HashMap<>();
@@ -77,15 +84,22 @@ public final class History {
         for (Ring ring : rings.values()) {
             ring.values[place] = Double.NaN;
         }
+        newestOnly = new HashMap<>();
+        Multiset<String> kept = HashMultiset.create();
+        rings.keySet().forEach(name -> kept.add(name.figure()));
         for (Map.Entry<Name, Double> figure : figures.entrySet()) {
             Ring ring = rings.get(figure.getKey());
-            if (ring == null && rings.size() < MAX_SERIES) {
+            String metric = figure.getKey().figure();
+            if (ring == null && rings.size() < MAX_SERIES && kept.count(metric) < MAX_OF_A_METRIC) {
+                kept.add(metric);
                 ring = new Ring();
                 rings.put(figure.getKey(), ring);
             }
             if (ring != null) {
                 ring.values[place] = figure.getValue();
                 ring.lastSample = sample;
+            } else {
+                newestOnly.put(figure.getKey(), figure.getValue());
             }
         }
         rings.values().removeIf(ring -> ring.lastSample <= sample - SAMPLES);
@@ -94,7 +108,7 @@ public final class History {
     /**
      * Returns series of the broker and of the caller's namespace.
      *
-     * @param samples number of samples, up to the newest; 0: all
+     * @param samples number of samples, up to the newest; 0: all. 1 includes the series without a history.
      */
     public synchronized Look look(Caller caller, Predicate<Name> wanted, int samples) {
         int count = (int) Math.min(taken, samples <= 0 ? SAMPLES : Math.min(samples, SAMPLES));
@@ -108,6 +122,11 @@ public final class History {
                 found.add(new Series(one.getKey(), values));
             }
         }
+        newestOnly.forEach((name, value) -> {
+            if (count == 1 && name.isIn(caller.namespace()) && wanted.test(name)) {
+                found.add(new Series(name, new double[] {value}));
+            }
+        });
         found.sort(Comparator.comparing((Series one) -> one.name().figure())
                 .thenComparing(one -> one.name().of().name()));
         return new Look(newestMillis, found);

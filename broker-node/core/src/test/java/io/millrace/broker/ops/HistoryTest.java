@@ -51,9 +51,26 @@ class HistoryTest {
     void isBounded() {
         Map<Name, Double> many = new HashMap<>();
         for (int i = 0; i < History.MAX_SERIES + 10; i++) {
-            many.put(new Name("lag", Namespace.DEFAULT.qualify(Integer.toString(i))), 1.0);
+            many.put(new Name("lag" + i % 5, Namespace.DEFAULT.qualify(Integer.toString(i))), 1.0);
         }
         history.take(1, many);
+        history.take(2, many);
         assertThat(history.look(Caller.BROKER, any -> true, 0).series()).hasSize(History.MAX_SERIES);
+    }
+
+    @Test
+    void manyTopicsKeepTheirNewestValuesAndLeaveRoomForOtherMetrics() {
+        Map<Name, Double> many = new HashMap<>();
+        for (int i = 0; i < 10_000; i++) {
+            many.put(new Name("size", Namespace.DEFAULT.qualify(Integer.toString(i))), 1.0);
+        }
+        history.take(1, many);
+        many.put(LAG, 2.0);
+        history.take(2, many);
+        assertThat(values(LAG, 0)).containsExactly(Double.NaN, 2.0);
+        assertThat(history.look(Caller.BROKER, any -> true, 1).series()).hasSize(10_001);
+        assertThat(history.look(Caller.BROKER.in(new Namespace("other")), any -> true, 1)
+                        .series())
+                .isEmpty();
     }
 }

@@ -124,10 +124,11 @@ public final class Console implements Consumer<HttpCall> {
         exchange.set("Referrer-Policy", "no-referrer");
         exchange.set("Cache-Control", "no-store");
         String path = exchange.path();
+        boolean isCall = path.startsWith(API) && !path.endsWith(".js"); // the console has modules in api/
         Visitors.Visit visit = Visitors.Visit.of(exchange);
         String refusal;
         if (sessions.isRequired()) {
-            refusal = path.startsWith(API)
+            refusal = isCall
                     ? Visitors.refusalOfCall(visit, exchange.isSecured(), exchange.header(PAGE) != null)
                     : null; // the pages are public
         } else {
@@ -135,7 +136,7 @@ public final class Console implements Consumer<HttpCall> {
         }
         if (refusal != null) {
             send(exchange, 403, "text/plain; charset=utf-8", refusal);
-        } else if (path.startsWith(API)) {
+        } else if (isCall) {
             call(exchange, path.substring(API.length()));
         } else {
             page(exchange, path);

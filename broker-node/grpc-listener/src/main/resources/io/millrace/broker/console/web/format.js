@@ -1,150 +1,115 @@
-// Figures and bytes as a person reads them; the same as on the command line.
-import { fromBase64 } from './api.js';
+// Numbers, sizes and times as people read and write them. The units are those of the command line.
 
-const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
+/** @typedef {(value: string | number | undefined) => string} Format */
 
-export const count = (value) => (Number.isFinite(Number(value)) ? Math.round(Number(value)).toLocaleString('en') : '–');
+const NUMBERS = new Intl.NumberFormat('en');
+const BYTE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
+const MILLIS = { d: 86400000, h: 3600000, m: 60000, s: 1000, ms: 1 };
+const SIZES = { TB: 1e12, TiB: 2 ** 40, GB: 1e9, GiB: 2 ** 30, MB: 1e6, MiB: 2 ** 20, kB: 1e3, KiB: 2 ** 10, B: 1 };
+/** @type {Values} */
+const UNIT_NAMES = { d: 'day', h: 'hour', m: 'minute', s: 'second', ms: 'millisecond' };
 
-export const plural = (value, one) => `${count(value)} ${one}${Number(value) === 1 ? '' : 's'}`;
+export const TIME_ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
-function threeDigits(value) {
-  return value < 9.995 ? value.toFixed(2) : value < 99.95 ? value.toFixed(1) : value.toFixed(0);
-}
+/** @type {(format: (value: number) => string) => Format} */
+const ifKnown = (format) => (value) => (Number.isFinite(Number(value)) ? format(Number(value)) : '–');
 
-export function bytes(value) {
-  let shown = Number(value);
-  if (!Number.isFinite(shown)) return '–';
+/** @param {number} value */
+const threeDigits = (value) => NUMBERS.format(Number(value.toPrecision(3)));
+
+/** @param {number} value */
+const pad = (value, length = 2) => String(value).padStart(length, '0');
+
+export const count = ifKnown((value) => NUMBERS.format(Math.round(value)));
+export const rate = ifKnown((value) => `${threeDigits(value)}/s`);
+export const percent = ifKnown((part) => `${Math.round(part * 100)} %`);
+
+/** @type {(value: string | number | undefined, noun: string) => string} */
+export const plural = (value, noun) => `${count(value)} ${noun}${Number(value) === 1 ? '' : 's'}`;
+
+export const bytes = ifKnown((value) => {
   let unit = 0;
-  while (shown >= 999.5 && unit < UNITS.length - 1) {
-    shown /= 1000;
-    unit++;
-  }
-  return `${unit === 0 ? shown.toFixed(0) : threeDigits(shown)} ${UNITS[unit]}`;
-}
+  while (value / 1000 ** unit >= 999.5 && unit < BYTE_UNITS.length - 1) unit++;
+  return `${threeDigits(Math.round(value) / 1000 ** unit)} ${BYTE_UNITS[unit]}`;
+});
 
-export const byteRate = (value) => (Number.isFinite(value) ? `${bytes(value)}/s` : '–');
+export const byteRate = ifKnown((value) => `${bytes(value)}/s`);
 
-export function rate(value) {
-  if (!Number.isFinite(value)) return '–';
-  return value > 0 && value < 10 ? `${threeDigits(value)}/s` : `${count(Number(value.toPrecision(3)))}/s`;
-}
-
-export const percent = (part) => (Number.isFinite(part) ? `${Math.round(part * 100)} %` : '–');
-
-/** Seconds, from microseconds to days. */
-export function duration(seconds) {
-  if (!Number.isFinite(seconds)) return '–';
-  if (seconds === 0) return '0 s';
-  if (seconds < 0.00995) return `${threeDigits(seconds * 1e3)} ms`;
-  if (seconds < 0.995) return `${Math.round(seconds * 1e3)} ms`;
-  if (seconds < 59.95) return `${seconds.toFixed(1)} s`;
-  const whole = Math.round(seconds);
-  const two = (value) => String(value).padStart(2, '0');
-  if (whole < 3600) return `${Math.floor(whole / 60)} min ${two(whole % 60)} s`;
-  if (whole < 86400) return `${Math.floor(whole / 3600)} h ${two(Math.floor((whole % 3600) / 60))} min`;
+/** A measured time in milliseconds. */
+export const duration = ifKnown((millis) => {
+  if (millis < 0) return '–';
+  if (millis > 0 && millis < 999.5) return `${threeDigits(millis)} ms`;
+  const whole = Math.round(millis / 1000);
+  if (whole < 60) return `${whole} s`;
+  if (whole < 3600) return `${Math.floor(whole / 60)} min ${whole % 60} s`;
+  if (whole < 86400) return `${Math.floor(whole / 3600)} h ${Math.floor((whole % 3600) / 60)} min`;
   return `${Math.floor(whole / 86400)} d ${Math.floor((whole % 86400) / 3600)} h`;
+});
+
+export const seconds = ifKnown((value) => duration(value * 1000));
+
+/** Local time, with the date unless it is today. */
+export const time = ifKnown((millis) => {
+  if (millis <= 0) return '–';
+  const at = new Date(millis);
+  const clock = `${pad(at.getHours())}:${pad(at.getMinutes())}:${pad(at.getSeconds())}`;
+  return at.toDateString() === new Date().toDateString()
+    ? clock
+    : `${at.getFullYear()}-${pad(at.getMonth() + 1)}-${pad(at.getDate())} ${clock}`;
+});
+
+export const preciseTime = ifKnown((millis) => (millis > 0 ? `${time(millis)}.${pad(millis % 1000, 3)}` : '–'));
+export const microTime = ifKnown((micros) => time(micros / 1000));
+
+/** @type {(value: number, units: Record<string, number>) => [number, string]} */
+function inLargestUnit(value, units) {
+  const [unit, factor] = Object.entries(units).find(([, each]) => value > 0 && value % each === 0) ?? ['', 1];
+  return [value / factor, unit];
 }
 
-const two = (value) => String(value).padStart(2, '0');
+/** A configured time, exactly: 86400000 is "1 day". */
+export const period = ifKnown((millis) => {
+  if (millis <= 0) return millis < 0 ? 'unlimited' : 'none';
+  const [amount, unit] = inLargestUnit(millis, MILLIS);
+  return plural(amount, UNIT_NAMES[unit]);
+});
 
-/** Local time, with the date where it is not today. */
-export function time(millis, withMillis = false) {
-  const value = Number(millis);
-  if (!value || value < 0) return '–';
-  const at = new Date(value);
-  const clock = `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}`
-    + (withMillis ? `.${String(at.getMilliseconds()).padStart(3, '0')}` : '');
-  const isToday = at.toDateString() === new Date().toDateString();
-  return isToday ? clock : `${at.getFullYear()}-${two(at.getMonth() + 1)}-${two(at.getDate())} ${clock}`;
+/** A configured size, exactly: 4194304 is "4 MiB". */
+export const size = ifKnown((value) => {
+  if (value <= 0) return value < 0 ? 'unlimited' : 'none';
+  return inLargestUnit(value, SIZES).join(' ');
+});
+
+export const periodInput = ifKnown((millis) => inLargestUnit(millis, MILLIS).join(''));
+export const sizeInput = ifKnown((value) => inLargestUnit(value, SIZES).join(''));
+
+/** @type {(text: string, units: Record<string, number>, examples: string) => number} */
+function parse(text, units, examples) {
+  const [, amount, unit] = text.trim().match(/^(\d+(?:\.\d+)?) *([a-z]*)$/i) ?? [];
+  const factor = Object.entries(units).find(([name]) => name.toLowerCase() === unit?.toLowerCase())?.[1];
+  if (!factor && Number(amount) !== 0) throw new Error(`Invalid value "${text}". Enter a number with a unit, such as ${examples}.`);
+  return Math.round(Number(amount) * (factor ?? 0));
 }
 
-export const micros = (value) => time(Number(value) / 1000);
+/** @param {string} text */
+export const parsePeriod = (text) => parse(text, MILLIS, '30s, 5m or 7d');
 
-const DECODER = new TextDecoder('utf-8', { fatal: true });
+/** @param {string} text */
+export const parseSize = (text) => parse(text, { ...SIZES, '': 1 }, '10MB or 50GiB');
 
-/** What bytes are: { kind: 'none' | 'empty' | 'json' | 'text' | 'binary', text, bytes }. */
-export function content(base64) {
-  if (base64 === undefined || base64 === null) return { kind: 'none', text: '', bytes: 0 };
-  const raw = fromBase64(base64);
-  if (!raw.length) return { kind: 'empty', text: '', bytes: 0 };
-  let text;
-  try {
-    text = DECODER.decode(raw);
-  } catch {
-    text = null;
-  }
-  // Text has no control characters but for tabs and line ends.
-  if (text === null || /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/.test(text)) {
-    return { kind: 'binary', text: hex(raw), bytes: raw.length };
-  }
-  if (/^\s*[[{]/.test(text)) {
-    try {
-      return { kind: 'json', text, json: pretty(text), bytes: raw.length };
-    } catch {
-      // Text that only begins like JSON.
-    }
-  }
-  return { kind: 'text', text, bytes: raw.length };
-}
+/** @param {string} constant such as PREPARE_COMMIT */
+export const words = (constant) => constant.toLowerCase().replaceAll('_', ' ');
 
-/** Indented without a detour over numbers, which would lose digits. */
-function pretty(text) {
-  JSON.parse(text);
-  let out = '';
-  let depth = 0;
-  let isQuoted = false;
-  const line = () => `\n${'  '.repeat(depth)}`;
-  for (let i = 0; i < text.length; i++) {
-    const char = text[i];
-    if (isQuoted) {
-      out += char;
-      if (char === '\\') out += text[++i];
-      else if (char === '"') isQuoted = false;
-    } else if (char === '"') {
-      isQuoted = true;
-      out += char;
-    } else if (char === '{' || char === '[') {
-      const close = text.slice(i + 1).match(/^\s*([}\]])/);
-      if (close) {
-        out += char + close[1];
-        i += close[0].length;
-      } else {
-        depth++;
-        out += char + line();
-      }
-    } else if (char === '}' || char === ']') {
-      depth--;
-      out += line() + char;
-    } else if (char === ',') {
-      out += char + line();
-    } else if (char === ':') {
-      out += ': ';
-    } else if (!/\s/.test(char)) {
-      out += char;
-    }
-  }
-  return out;
-}
+/** @param {(string | number)[]} names */
+export const some = (names) =>
+  names.length > 6 ? `${names.slice(0, 5).join(', ')} and ${count(names.length - 5)} more` : names.join(', ');
 
-function hex(raw) {
-  const lines = [];
-  for (let at = 0; at < Math.min(raw.length, 4096); at += 16) {
-    const some = [...raw.slice(at, at + 16)];
-    lines.push(`${at.toString(16).padStart(6, '0')}  ${some.map((byte) => byte.toString(16).padStart(2, '0')).join(' ').padEnd(47)}  `
-      + some.map((byte) => (byte > 31 && byte < 127 ? String.fromCharCode(byte) : '·')).join(''));
-  }
-  return lines.join('\n') + (raw.length > 4096 ? `\n… ${raw.length - 4096} more bytes` : '');
-}
+/** @param {Api.Endpoint | undefined} endpoint */
+export const address = (endpoint) =>
+  endpoint ? `${endpoint.host.includes(':') ? `[${endpoint.host}]` : endpoint.host}:${endpoint.port}` : '–';
 
-/** On one line. */
-export function preview(base64, length = 160) {
-  const found = content(base64);
-  if (found.kind === 'none') return '–';
-  if (found.kind === 'empty') return '(empty)';
-  if (found.kind === 'binary') return `(${found.bytes} bytes) ${found.text.slice(8, 55)}`;
-  const line = found.text.slice(0, length * 2).replace(/\s+/g, ' ').trim();
-  return line.length > length ? `${line.slice(0, length)}…` : line;
-}
+/** @type {<T>(items: T[], value: (item: T) => string | number | undefined) => number} */
+export const sum = (items, value) => items.reduce((total, item) => total + Number(value(item) ?? 0), 0);
 
-/** Sentences for enum values, such as "handing over". */
-export const words = (value) => String(value).toLowerCase().replace(/_/g, ' ');
+/** @param {string} text */
+export const capitalized = (text) => text.charAt(0).toUpperCase() + text.slice(1);

@@ -1,131 +1,119 @@
-// Finds the page for an address, and gives it a signal that ends when another one comes.
-import { h } from './dom.js';
-import { LOGIN_NEEDED, NAMESPACE, call } from './api.js';
-import { login } from './login.js';
-import { overview } from './overview.js';
-import { topics, topic } from './topics.js';
-import { groups, group } from './groups.js';
-import { queues, queue } from './queues.js';
-import { transactions } from './transactions.js';
-import { brokers } from './brokers.js';
+// Shows the page that the address names, or the login.
+import { LOGIN_NEEDED } from './api/client.js';
+import { poll } from './api/poll.js';
+import { loadSession } from './api/session.js';
+import { closeDialog, dialogView } from './components/dialog.js';
+import { finderView } from './components/finder.js';
+import { empty, heading, loaded } from './components/parts.js';
+import { find, footer, sidebar } from './components/sidebar.js';
+import { toastView } from './components/toast.js';
+import { capitalized } from './format.js';
+import { accessPage } from './pages/access.js';
+import { brokerPage } from './pages/broker.js';
+import { brokersPage } from './pages/brokers.js';
+import { clientsPage } from './pages/clients.js';
+import { exchangePage } from './pages/exchange.js';
+import { exchangesPage } from './pages/exchanges.js';
+import { groupPage } from './pages/group.js';
+import { groupsPage } from './pages/groups.js';
+import { loginPage } from './pages/login.js';
+import { overviewPage } from './pages/overview.js';
+import { queuePage } from './pages/queue.js';
+import { queuesPage } from './pages/queues.js';
+import { quotasPage } from './pages/quotas.js';
+import { recordPage } from './pages/record-list.js';
+import { topicPage } from './pages/topic.js';
+import { topicsPage } from './pages/topics.js';
+import { transactionsPage } from './pages/transactions.js';
+import { link, path } from './router.js';
+import { focus, html, inputOf, mount, nothing, outlet, update } from './view.js';
 
-const PAGES = { '': overview, topics, topic, groups, group, queues, queue, transactions, brokers };
-const HOME = { topic: 'topics', group: 'groups', queue: 'queues' };
+/** Pages whose address continues with the name of an object. */
+const OBJECT_PAGES = new Map(
+  Object.entries({
+    topic: topicPage,
+    record: recordPage,
+    group: groupPage,
+    queue: queuePage,
+    exchange: exchangePage,
+    broker: brokerPage,
+  }),
+);
+const LIST_PAGES = new Map(
+  Object.entries({
+    '': overviewPage,
+    topics: topicsPage,
+    groups: groupsPage,
+    queues: queuesPage,
+    exchanges: exchangesPage,
+    clients: clientsPage,
+    transactions: transactionsPage,
+    brokers: brokersPage,
+    quotas: quotasPage,
+    access: accessPage,
+  }),
+);
 
-const main = document.getElementById('main');
-let ending = new AbortController();
-let isFirst = true;
+/** @type {Page} */
+const notFound = () => () => [heading('Page not found'), empty(link([''], 'Go to the overview'))];
+
+function route() {
+  const [kind, second = ''] = path();
+  const name = OBJECT_PAGES.has(kind) ? second : '';
+  return { kind, name, key: `${kind}/${name}`, page: OBJECT_PAGES.get(kind) ?? LIST_PAGES.get(kind) ?? notFound };
+}
+
+/** @param {KeyboardEvent} event */
+function onKey(event) {
+  if (event.key === 'k' && (event.ctrlKey || event.metaKey)) {
+    event.preventDefault();
+    find();
+  } else if (event.key === '/' && !inputOf(event).closest('input, textarea, select, dialog')) {
+    event.preventDefault();
+    focus('main :is(.filter, .query .text input)');
+  }
+}
+
+/** @type {(signal: AbortSignal) => View} */
+function application(signal) {
+  const user = poll(signal, 60, loadSession);
+  const navigation = sidebar(signal);
+  const showPage = outlet(signal);
+  let shown = route().key;
+  addEventListener('keydown', onKey, { signal });
+  addEventListener(
+    'hashchange',
+    async () => {
+      const isNewPage = shown !== route().key;
+      shown = route().key;
+      if (isNewPage) closeDialog();
+      await update();
+      if (!isNewPage) return;
+      focus('main'); // a screen reader continues there
+      scrollTo(0, 0);
+    },
+    { signal },
+  );
+
+  return () => {
+    const { kind, name, key, page } = route();
+    document.title = [name, capitalized(kind) || 'Overview', 'Millrace'].filter(Boolean).join(' · ');
+    return html`
+      ${navigation()}
+      <main class="stack" tabindex="-1">${user.value ? showPage(key, (own) => page(name, own)) : loaded(user, () => nothing)}</main>
+      ${footer()}${dialogView()}${finderView()}${toastView()}`;
+  };
+}
+
 let isLoginNeeded = false;
 
-function show() {
-  ending.abort();
-  ending = new AbortController();
-  if (isLoginNeeded) {
-    document.title = 'Log in · Millrace';
-    main.replaceChildren(login(() => {
-      isLoginNeeded = false;
-      showAccount();
-      showNamespaces();
-      show(); // the address still names the page that was open
-      watch();
-    }));
-    main.querySelector('input').focus();
-    return;
-  }
-  const [kind = '', ...rest] = location.hash.replace(/^#\/?/, '').split('/').map(decodeURIComponent);
-  const page = PAGES[kind];
-  document.title = [rest[0], kind ? kind[0].toUpperCase() + kind.slice(1) : 'Overview', 'Millrace'].filter(Boolean).join(' · ');
-  for (const one of document.querySelectorAll('nav a')) {
-    const isHere = one.hash === `#/${HOME[kind] ?? kind}`;
-    if (isHere) one.setAttribute('aria-current', 'page');
-    else one.removeAttribute('aria-current');
-  }
-  main.replaceChildren(page
-    ? page(rest, ending.signal)
-    : h('p', {}, 'Page not found. ', h('a', { href: '#/' }, 'Go to the overview.')));
-  // A reader of the screen hears of the new page; at the start it reads from the top.
-  if (!isFirst) {
-    main.focus({ preventScroll: true });
-    scrollTo(0, 0);
-  }
-  isFirst = false;
+/** @param {boolean} isNeeded */
+function requireLogin(isNeeded) {
+  isLoginNeeded = isNeeded;
+  closeDialog();
+  update();
 }
 
-// "/" goes to the filter of a list.
-addEventListener('keydown', (event) => {
-  const isTyping = /^(INPUT|TEXTAREA|SELECT)$/.test(event.target.tagName);
-  const search = document.querySelector('input[type=search]');
-  if (event.key === '/' && !isTyping && search) {
-    event.preventDefault();
-    search.focus();
-  }
-});
-
-/** The name of the user, and the way out. */
-const account = document.getElementById('account');
-async function showAccount() {
-  try {
-    const { user } = await call('access.WhoAmI');
-    account.replaceChildren(h('span', { class: 'user' }, user), ' ', h('button', { type: 'button', class: 'open', onclick: logOut }, 'Log out'));
-    account.hidden = !user;
-  } catch {
-    account.hidden = true;
-  }
-}
-
-/** The choice of the namespace, where there is more than one. Another one opens the list of the same kind. */
-const chooser = document.getElementById('namespace');
-chooser.addEventListener('change', () => {
-  const list = document.querySelector('nav a[aria-current]')?.hash ?? '';
-  location.href = `?namespace=${encodeURIComponent(chooser.value)}${list}`;
-});
-async function showNamespaces() {
-  try {
-    const { namespaces, current } = await call('namespace.ListNamespaces');
-    const names = new Set([...namespaces.map((one) => one.name), NAMESPACE || current]);
-    chooser.replaceChildren(...[...names].map((name) => h('option', { value: name }, name)));
-    chooser.value = NAMESPACE || current;
-    chooser.hidden = names.size < 2;
-  } catch {
-    chooser.hidden = true;
-  }
-}
-
-async function logOut() {
-  try {
-    await call('access.Logout');
-  } finally {
-    askLogin(); // also where the login had ended before
-  }
-}
-
-function askLogin() {
-  if (isLoginNeeded) return; // several calls of a page notice it
-  isLoginNeeded = true;
-  account.hidden = true;
-  chooser.hidden = true;
-  show();
-}
-
-addEventListener(LOGIN_NEEDED, askLogin);
-addEventListener('hashchange', () => isLoginNeeded || show());
-showAccount();
-showNamespaces();
-show();
-
-const connection = document.getElementById('connection');
-let next;
-async function watch() {
-  clearTimeout(next);
-  if (isLoginNeeded) return;
-  try {
-    const cluster = await call('admin.DescribeCluster');
-    connection.textContent = `version ${cluster.version}`;
-    connection.className = '';
-  } catch (error) {
-    connection.textContent = isLoginNeeded ? '' : 'disconnected';
-    connection.className = 'bad';
-  }
-  next = setTimeout(watch, 10000);
-}
-watch();
+addEventListener(LOGIN_NEEDED, () => requireLogin(true));
+const show = outlet();
+mount(() => (isLoginNeeded ? show('login', () => loginPage(() => requireLogin(false))) : show('console', application)));

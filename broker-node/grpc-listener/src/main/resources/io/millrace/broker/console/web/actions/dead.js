@@ -1,0 +1,63 @@
+// Redrives or discards dead messages, and returns dead letters to their source.
+import { command } from '../api/command.js';
+import { resolveDead } from '../api/queues.js';
+import { nextOffset, placeOf } from '../api/records.js';
+import { count, plural, some } from '../format.js';
+import { html } from '../view.js';
+
+/** @typedef {{messages?: StoredRecord[], reason?: string, source?: string}} Selection without conditions: all */
+/** @typedef {keyof typeof VERBS} Resolution */
+
+const VERBS = { DEAD_REDRIVE: ['Redrive', 'Redrove'], DEAD_DISCARD: ['Discard', 'Discarded'], DEAD_RETURN: ['Return', 'Returned'] };
+
+/** @param {{skipped: number, problems: Set<string>}} total */
+const skippedText = ({ skipped, problems }) =>
+  skipped ? ` Left in the queue: ${plural(skipped, 'message')}. ${[...problems].slice(0, 3).join(' ')}` : '';
+
+/**
+ * @param {string} queue
+ * @param {Resolution} action
+ * @param {Selection} selection
+ * @param {string} scope completes the label, such as "all"
+ * @returns {Action}
+ */
+export function resolveMessages(queue, action, { messages, reason, source }, scope = '') {
+  const [verb, done] = VERBS[action];
+  const isReturn = action === 'DEAD_RETURN';
+  const isDiscard = action === 'DEAD_DISCARD';
+  return {
+    label: [verb, scope, isReturn && 'to source'].filter(Boolean).join(' '),
+    rights: [[isReturn ? 'read' : 'alter', 'queue', queue]],
+    danger: isDiscard,
+    confirm: isDiscard ? queue : undefined,
+    async plan() {
+      const ranges = messages?.map(({ partition, offset }) => ({ partition, from: offset, to: nextOffset(offset) }));
+      const request = { queue, action, ranges, reason, source };
+      const expected = await resolveDead({ ...request, dryRun: true });
+      if (!expected.messages) throw new Error(`There is nothing to ${verb.toLowerCase()}.${skippedText(expected)}`);
+      const amount = plural(expected.messages, 'message');
+      const effects = {
+        DEAD_REDRIVE: `Delivers ${amount} again, with the failure count reset.`,
+        DEAD_DISCARD: `Removes ${amount} from ${queue}. The records stay in the topic until they expire.`,
+        DEAD_RETURN: `Moves ${amount} from ${queue} to ${some([...expected.sources])}.`,
+      };
+      const flags = {
+        redrive: action === 'DEAD_REDRIVE',
+        discard: isDiscard,
+        reason: reason === undefined ? [] : [reason],
+        source,
+        range: messages?.map(placeOf),
+      };
+      return {
+        effect: effects[action] + skippedText(expected),
+        command: command(isReturn ? 'queue return' : 'queue dead', [queue], flags),
+        async run(progress) {
+          const total = await resolveDead(request, (soFar) =>
+            progress(html`<p>${done} ${count(soFar)} of ${amount}. Keep this page open.</p>`),
+          );
+          return `${done} ${plural(total.messages, 'message')}.${skippedText(total)}`;
+        },
+      };
+    },
+  };
+}

@@ -1,0 +1,138 @@
+// Changes of consumer groups.
+import { preview } from '../api/bytes.js';
+import { call, checked } from '../api/client.js';
+import { command } from '../api/command.js';
+import { firstRecord, nextOffset } from '../api/records.js';
+import { properties } from '../components/parts.js';
+import { numeric, table } from '../components/table.js';
+import { count, plural, sum } from '../format.js';
+import { link } from '../router.js';
+import { html } from '../view.js';
+import { positionFields, positionOf } from './position.js';
+
+/** @param {Api.ResetResult} result */
+const distance = ({ before, after }) => Number(after) - Number(before);
+
+/** @param {Api.ResetResult[]} results */
+function resetEffect(results) {
+  const skipped = sum(results, (result) => Math.max(0, distance(result)));
+  const repeated = sum(results, (result) => Math.max(0, -distance(result)));
+  const changes = [skipped && `skips ${plural(skipped, 'record')}`, repeated && `reads ${plural(repeated, 'record')} again`].filter(
+    Boolean,
+  );
+  return [
+    `The group ${changes.join(' and ') || 'stays where it is'}.`,
+    table(results, {
+      id: 'reset',
+      label: 'Offsets before and after',
+      columns: [
+        { name: 'Partition', value: ({ topic, partition }) => `${topic}/${partition}`, style: 'title' },
+        numeric('Before', (result) => result.before),
+        numeric('After', (result) => result.after),
+        numeric('Change', distance, (change) => `${change > 0 ? '+' : ''}${count(change)}`),
+      ],
+    }),
+  ];
+}
+
+/** @param {Api.Request<'Group.ResetGroup'>} request */
+const reset = async (request) => checked((await call('Group.ResetGroup', request)).results);
+
+/** @type {(group: string, topics: string[]) => Action} */
+export const resetGroup = (group, topics) => ({
+  label: 'Reset offsets',
+  title: `Reset the offsets of ${group}`,
+  rights: [['read', 'group', group]],
+  danger: true,
+  fields: [
+    { name: 'topic', label: 'Topic', half: true, options: topics.length === 1 ? topics : [['', 'All topics'], ...topics] },
+    { name: 'partition', label: 'Partition', type: 'number', placeholder: 'all', half: true, when: ({ topic }) => topic },
+    ...positionFields('Reset to', ['start', 'end', 'time', 'offset']),
+  ],
+  async plan(values) {
+    const { point, argument } = positionOf(values);
+    const request = { group, topic: values.topic, partitions: values.partition ? [Number(values.partition)] : [], point };
+    return {
+      effect: resetEffect(await reset({ ...request, dryRun: true })),
+      command: command('group reset', [group], { topic: values.topic, partitions: values.partition, to: argument }),
+      run: async () => `Reset ${plural((await reset(request)).length, 'partition')}.`,
+    };
+  },
+});
+
+/** @type {(group: string, partition: Api.GroupPartition) => Action} */
+export const skipRecord = (group, { topic, partition, position }) => ({
+  label: 'Skip record',
+  title: `Skip the next record of ${topic}/${partition}`,
+  rights: [
+    ['read', 'group', group],
+    ['read', 'topic', topic],
+  ],
+  danger: true,
+  async plan() {
+    // The committed offset itself may have no record, for example after a transaction.
+    const record = await firstRecord(topic, { partition, from: position });
+    if (!record) throw new Error('No committed record follows the offset of the group.');
+    const offset = nextOffset(record.offset);
+    const request = { group, topic, partitions: [partition], point: { offset } };
+    return {
+      effect: [
+        `${group} skips 1 record, and continues at offset ${count(offset)}. The record stays in the topic.`,
+        properties([
+          ['Offset', count(record.offset)],
+          ['Key', html`<code>${preview(record.key)}</code>`],
+          ['Value', html`<code>${preview(record.value)}</code>`],
+        ]),
+      ],
+      command: command('group reset', [group], { topic, partitions: partition, to: `offset:${offset}` }),
+      async run() {
+        const [{ before }] = await reset({ ...request, dryRun: true });
+        if (Number(before) >= 0 && before !== position)
+          throw new Error(`Nothing was skipped, because the group has moved to offset ${count(before)}.`);
+        await reset(request);
+        return html`Skipped ${link(['record', topic, partition, record.offset], `the record at offset ${count(record.offset)}`)}.`;
+      },
+    };
+  },
+});
+
+/** @type {(group: string, partitions: number) => Action} */
+export const pauseGroup = (group, partitions) => ({
+  label: 'Pause',
+  title: `Pause ${group}`,
+  rights: [['alter', 'group', group]],
+  plan: () => ({
+    effect: `Stops delivery from ${plural(partitions, 'partition')} until you resume the group.`,
+    command: command('group pause', [group]),
+    run: () => call('Group.PauseGroup', { group }).then(() => `Paused ${group}.`),
+  }),
+});
+
+/** @type {(group: string, partitions: number) => Action} */
+export const resumeGroup = (group, partitions) => ({
+  label: 'Resume',
+  title: `Resume ${group}`,
+  rights: [['alter', 'group', group]],
+  plan: () => ({
+    effect: `Resumes delivery from ${plural(partitions, 'partition')}.`,
+    command: command('group resume', [group]),
+    run: () => call('Group.ResumeGroup', { group }).then(() => `Resumed ${group}.`),
+  }),
+});
+
+/** @type {(group: string, described: Api.DescribeGroupResponse) => Action} */
+export const deleteGroup = (group, { partitionCount, members: active }) => ({
+  label: 'Delete',
+  title: `Delete group ${group}`,
+  rights: [['delete', 'group', group]],
+  danger: true,
+  confirm: group,
+  plan: () => ({
+    effect:
+      `Deletes the committed offsets of ${plural(partitionCount, 'partition')}${active.length ? `, and removes ${plural(active.length, 'member')}` : ''}.` +
+      ' The records stay in their topics.',
+    command: command('group delete', [group], { force: active.length > 0 }),
+    run: () => call('Group.DeleteGroup', { group, force: active.length > 0 }).then(() => `Deleted group ${group}.`),
+    next: ['groups'],
+  }),
+});

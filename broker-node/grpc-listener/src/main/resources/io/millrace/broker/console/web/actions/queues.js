@@ -1,0 +1,228 @@
+// Changes of queues.
+import { preview, toBase64, toText } from '../api/bytes.js';
+import { call } from '../api/client.js';
+import { command, curl } from '../api/command.js';
+import { parseFields } from '../api/fields.js';
+import { describeQueue } from '../api/queues.js';
+import { requireRight } from '../api/session.js';
+import { describeTopic } from '../api/topics.js';
+import { properties } from '../components/parts.js';
+import { count, parsePeriod, parseSize, periodInput, plural, sizeInput, sum } from '../format.js';
+import { positionFields, positionOf } from './position.js';
+
+/** @import { Queue } from '../api/queues.js' */
+
+/** @type {(values: Values) => Plan} */
+function amqpQueuePlan({ name, json }) {
+  const queue = { name, durable: true, arguments: parseFields(json, 'Arguments') };
+  return {
+    effect: `Creates the empty durable queue ${name} with ${plural(queue.arguments.length, 'argument')}.`,
+    command: command('queue declare', [name], { arguments: json.trim() }),
+    run: async () =>
+      (await call('Exchange.DeclareAmqpQueue', { queue })).created ? `Created queue ${name}.` : `Queue ${name} already exists.`,
+  };
+}
+
+/** @type {(values: Values) => Promise<Plan>} */
+async function workQueuePlan({ name, topic, fromStart, keyed }) {
+  const records = fromStart ? sum((await describeTopic({ name: topic })).partitions, (partition) => partition.records) : 0;
+  const request = { queue: name, topic, createTopic: !topic, fromStart: !!fromStart, settings: { keyed: !!keyed } };
+  return {
+    effect: `Creates ${name} on ${topic ? `topic ${topic}` : 'a new topic of the same name'}. It starts with ${plural(records, 'message')}.`,
+    command: command('queue create', [name], { topic, 'create-topic': !topic, 'from-start': !!fromStart, unordered: !keyed }),
+    run: () => call('Queue.CreateQueue', request).then(() => `Created queue ${name}.`),
+  };
+}
+
+/** @type {Action} */
+export const createQueue = {
+  label: 'Create queue',
+  rights: [],
+  fields: [
+    { name: 'name', label: 'Name', required: true, half: true },
+    {
+      name: 'native',
+      label: 'Type',
+      half: true,
+      options: [
+        ['', 'AMQP queue'],
+        ['on', 'Work queue on a topic'],
+      ],
+    },
+    {
+      name: 'json',
+      label: 'Arguments',
+      type: 'textarea',
+      placeholder: '{"x-dead-letter-exchange": "failed"}',
+      when: ({ native }) => !native,
+    },
+    { name: 'topic', label: 'Topic', placeholder: 'a new topic', when: ({ native }) => native },
+    { name: 'fromStart', label: 'Include existing records', type: 'checkbox', when: ({ native, topic }) => native && topic },
+    { name: 'keyed', label: 'Deliver messages with the same key in order', type: 'checkbox', value: 'on', when: ({ native }) => native },
+  ],
+  async plan(values) {
+    await requireRight(['create', 'queue', values.name]);
+    return { ...(await (values.native ? workQueuePlan : amqpQueuePlan)(values)), next: ['queue', values.name] };
+  },
+};
+
+/** @type {(Field & {name: keyof Api.QueueSettings, option: string, format: (value: string) => string, parse: (text: string) => unknown})[]} */
+const EDITABLE = [
+  {
+    name: 'maxFailures',
+    label: 'Maximum failures',
+    option: 'max-failures',
+    type: 'number',
+    format: String,
+    parse: Number,
+    hint: '0: unlimited',
+  },
+  { name: 'retryDelayMillis', label: 'Retry delay', option: 'retry-delay', format: periodInput, parse: parsePeriod },
+  {
+    name: 'maxMessages',
+    label: 'Maximum messages',
+    option: 'max-messages',
+    type: 'number',
+    format: String,
+    parse: Number,
+    hint: 'Per partition; 0: unlimited',
+  },
+  {
+    name: 'maxBytes',
+    label: 'Maximum size',
+    option: 'max-bytes',
+    format: sizeInput,
+    parse: parseSize,
+    hint: 'Per partition; 0: unlimited',
+  },
+  { name: 'ttlMillis', label: 'Time to live', option: 'ttl', format: periodInput, parse: parsePeriod, hint: '0: unlimited' },
+  { name: 'deadLetterTopic', label: 'Dead-letter topic', option: 'dead-letters', format: String, parse: String },
+];
+
+/** @type {(queue: Queue) => Action} */
+export function editQueue({ name: queue, settings }) {
+  const fields = EDITABLE.map((field) => ({
+    ...field,
+    half: true,
+    required: field.parse !== String,
+    value: field.format(String(settings[field.name] ?? '')),
+  }));
+  return {
+    label: 'Edit',
+    title: `Edit ${queue}`,
+    submit: 'Save',
+    rights: [['alter', 'queue', queue]],
+    danger: settings.discard,
+    fields,
+    plan(values) {
+      const changed = fields.filter(({ name, value }) => values[name] !== value);
+      if (!changed.length) return undefined;
+      const request = { queue, settings: Object.fromEntries(changed.map(({ name, parse }) => [name, parse(values[name])])) };
+      return {
+        effect: [
+          `Messages that exceed a limit are ${settings.discard ? 'discarded' : 'dead-lettered'}.`,
+          properties(changed.map(({ name, label, value }) => [label, `${value || 'none'} → ${values[name] || 'none'}`])),
+        ],
+        command: command('queue alter', [queue], Object.fromEntries(changed.map(({ name, option }) => [option, [values[name]]]))),
+        run: () => call('Queue.AlterQueue', request).then(() => `Changed ${queue}.`),
+      };
+    },
+  };
+}
+
+/** @type {(queue: Queue) => Action} */
+export function pauseOrResumeQueue({ name: queue, settings: { paused }, statistics }) {
+  const verb = paused ? 'Resume' : 'Pause';
+  return {
+    label: verb,
+    title: `${verb} ${queue}`,
+    rights: [['alter', 'queue', queue]],
+    plan: () => ({
+      effect: `${verb}s the delivery of ${plural(statistics?.ready, 'ready message')} to ${plural(statistics?.consumers, 'consumer')}. Publishers are not affected.`,
+      command: command(`queue ${verb.toLowerCase()}`, [queue]),
+      run: () => call('Queue.AlterQueue', { queue, settings: { paused: !paused } }).then(() => `${verb}d ${queue}.`),
+    }),
+  };
+}
+
+/** @type {(queue: string) => Action} */
+export const purgeQueue = (queue) => ({
+  label: 'Purge',
+  title: `Purge ${queue}`,
+  rights: [['alter', 'queue', queue]],
+  danger: true,
+  confirm: queue,
+  plan: async () => ({
+    effect: `Discards ${plural((await call('Queue.PurgeQueue', { queue, dryRun: true })).messages, 'waiting message')}, and any that arrive before you confirm.`,
+    command: command('queue purge', [queue]),
+    run: async () => `Discarded ${plural((await call('Queue.PurgeQueue', { queue })).messages, 'message')}.`,
+  }),
+});
+
+/** @type {(queue: string) => Action} */
+export const rewindQueue = (queue) => ({
+  label: 'Rewind',
+  title: `Rewind ${queue}`,
+  rights: [['alter', 'queue', queue]],
+  danger: true,
+  fields: positionFields('Rewind to', ['start', 'time', 'offset']),
+  async plan(values) {
+    const { point, argument } = positionOf(values);
+    const { partitions } = await call('Queue.RewindQueue', { queue, point, dryRun: true });
+    return {
+      effect: `Delivers up to ${plural(
+        sum(partitions, ({ from, to }) => Number(to) - Number(from)),
+        'completed message',
+      )} again.`,
+      command: command('queue rewind', [queue], { to: argument }),
+      run: () => call('Queue.RewindQueue', { queue, point }).then(() => `Rewound ${queue}. The messages appear as consumers ask for them.`),
+    };
+  },
+});
+
+/** @type {(queue: string) => Action} */
+export const deleteQueue = (queue) => ({
+  label: 'Delete',
+  title: `Delete queue ${queue}`,
+  rights: [['delete', 'queue', queue]],
+  danger: true,
+  confirm: queue,
+  async plan() {
+    const { statistics, nativeQueue, topic } = await describeQueue(queue);
+    const force = Number(statistics?.dead) > 0;
+    return {
+      effect:
+        `Deletes the queue with ${count(statistics?.ready)} ready, ${count(statistics?.unacked)} unacked and ${count(statistics?.dead)} dead messages,` +
+        ` and stops ${plural(statistics?.consumers, 'consumer')}. ${nativeQueue ? `The records stay in topic ${topic}.` : 'This cannot be undone.'}`,
+      command: command('queue delete', [queue], { force, 'delete-topic': !nativeQueue }),
+      run: () => call('Queue.DeleteQueue', { queue, force, deleteTopic: !nativeQueue }).then(() => `Deleted queue ${queue}.`),
+      next: ['queues'],
+    };
+  },
+});
+
+/** @type {(queue: string) => Action} */
+export const parkKey = (queue) => ({
+  label: 'Park key',
+  rights: [['alter', 'queue', queue]],
+  fields: [
+    { name: 'key', label: 'Key', required: true },
+    { name: 'reason', label: 'Reason' },
+  ],
+  plan: ({ key, reason }) => ({
+    effect: `Holds back the messages with the key ${key} until you unpark it. Other keys continue.`,
+    command: command('queue park', [queue], { key, reason }),
+    run: () => call('Queue.ParkKey', { queue, key: toBase64(key), reason }).then(() => `Parked ${key}.`),
+  }),
+});
+
+/** @type {(queue: string, key: string) => Action} */
+export const unparkKey = (queue, key) => ({
+  label: 'Unpark',
+  rights: [['alter', 'queue', queue]],
+  plan: () => ({
+    effect: `Resumes the delivery of messages with the key ${preview(key)}.`,
+    command: toText(key) ? command('queue unpark', [queue], { key: toText(key) }) : curl('Queue.UnparkKey', { queue, key }),
+    run: () => call('Queue.UnparkKey', { queue, key }).then(() => `Unparked ${preview(key)}.`),
+  }),
+});

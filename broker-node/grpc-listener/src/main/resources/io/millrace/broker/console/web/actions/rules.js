@@ -1,0 +1,91 @@
+// Changes of ACL rules.
+import { NAMESPACE, call } from '../api/client.js';
+import { command } from '../api/command.js';
+import { accessOf, may, session } from '../api/session.js';
+import { plural } from '../format.js';
+import { html } from '../view.js';
+
+export const OPERATIONS = ['read', 'write', 'create', 'delete', 'alter', 'describe', 'describe_configs', 'alter_configs', 'monitor'];
+export const RESOURCE_KINDS = ['topic', 'group', 'queue', 'transaction', 'namespace', 'cluster'];
+
+/**
+ * Returns subject, operation, kind and name as the command line takes them.
+ * @param {Api.AccessRule} rule
+ */
+export function ruleWords({ subject, operation, kind, name, prefix }) {
+  const word = (/** @type {string} */ constant) => constant.replace('ACCESS_', '').toLowerCase().replace(/^all$/, 'manage');
+  return [
+    subject.replace(/^user:(?!.*:)/, ''),
+    word(operation),
+    word(kind),
+    ...(kind === 'ACCESS_CLUSTER' ? [] : [name + (prefix ? '*' : '')]),
+  ];
+}
+
+/** @param {Api.AccessRule} rule */
+export const ruleText = (rule) => `${rule.deny ? 'deny' : 'allow'} ${ruleWords(rule).join(' ')}${rule.address && ` from ${rule.address}`}`;
+
+/**
+ * As on the command line, reading or writing a topic includes reading its settings.
+ * @type {(rule: Api.AccessRule) => Api.AccessRule[]}
+ */
+const withImplied = (rule) =>
+  !rule.deny && /TOPIC|NAMESPACE/.test(rule.kind) && /READ|WRITE/.test(rule.operation)
+    ? [rule, { ...rule, operation: 'ACCESS_DESCRIBE_CONFIGS' }]
+    : [rule];
+
+/** @type {(verb: string, rules: Api.AccessRule[]) => Content} */
+const ruleEffect = (verb, rules) =>
+  html`${verb} ${plural(rules.length, 'rule')}: <ul>${rules.map((rule) => html`<li><code>${ruleText(rule)}</code></li>`)}</ul>`;
+
+/** @type {(namespace: string) => Right[]} */
+const rightsIn = (namespace) => [may(['alter', 'cluster']) ? ['alter', 'cluster'] : ['alter', 'namespace', namespace || session.namespace]];
+
+/** @type {() => Action} */
+export const addRule = () => ({
+  label: 'Add rule',
+  rights: rightsIn(''),
+  fields: [
+    { name: 'subject', label: 'User', required: true, hint: 'A user name, role:NAME, or * for all users.' },
+    { name: 'verb', label: 'Decision', half: true, options: ['allow', 'deny'] },
+    { name: 'operation', label: 'Operation', half: true, options: [...OPERATIONS, ['manage', 'manage (all operations)']] },
+    { name: 'kind', label: 'Resource', half: true, options: RESOURCE_KINDS },
+    { name: 'name', label: 'Name', half: true, required: true, placeholder: 'orders-*', when: ({ kind }) => kind !== 'cluster' },
+    { name: 'from', label: 'Client IP address', placeholder: 'any' },
+  ],
+  plan({ subject, verb, operation, kind, name, from }) {
+    const add = withImplied({
+      ...accessOf(operation, kind),
+      deny: verb === 'deny',
+      subject: subject === '*' || subject.includes(':') ? subject : `user:${subject}`,
+      name: name.replace(/\*$/, ''),
+      prefix: name.endsWith('*'),
+      address: from,
+      namespace: '',
+    });
+    return {
+      effect: ruleEffect('Adds', add),
+      command: command(verb, ruleWords(add[0]), { from }),
+      run: () => call('Access.ChangeRules', { add }).then(() => `Added ${plural(add.length, 'rule')}.`),
+    };
+  },
+});
+
+/** @type {(rule: Api.AccessRule) => Action} */
+export const removeRule = (rule) => ({
+  label: 'Remove',
+  title: 'Remove rule',
+  rights: rightsIn(rule.namespace),
+  danger: true,
+  confirm: ruleWords(rule)[0],
+  plan: () => ({
+    effect: ruleEffect('Removes', withImplied(rule)),
+    command: command('rules remove', ruleWords(rule), {
+      deny: rule.deny,
+      from: rule.address,
+      exact: !rule.prefix && rule.name.endsWith('*'),
+      namespace: rule.namespace || (NAMESPACE ?? ''),
+    }),
+    run: () => call('Access.ChangeRules', { remove: withImplied(rule) }).then(() => 'Removed the rule.'),
+  }),
+});

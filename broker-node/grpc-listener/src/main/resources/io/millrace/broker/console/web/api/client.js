@@ -1,0 +1,126 @@
+// Calls the broker's public API as JSON. The console has no methods of its own.
+
+/** @typedef {{broker?: number, signal?: AbortSignal}} Options `broker` selects the broker that responds */
+/** @typedef {keyof Api.Methods} Method */
+
+/** The namespace in the page's address. Without one, the broker uses that of the user. */
+export const NAMESPACE = new URLSearchParams(location.search).get('namespace');
+
+/** Dispatched at the window when a call lacks a valid login. */
+export const LOGIN_NEEDED = 'login-needed';
+
+/** Methods that change nothing, and can be repeated. */
+const READS = /\.(Browse|Describe|Explain|Export|List|Read|Search|Subscribe|Test|Verify|Who)/;
+/** These work even if the namespace is gone, so that the user can choose another one. */
+const WITHOUT_NAMESPACE = /^Namespace\.|^Access\.(Login|Logout|WhoAmI)$/;
+const RETRY_MILLIS = 300;
+
+export class ApiError extends Error {
+  /** @param {Partial<Api.ErrorDetail>} detail */
+  constructor(detail) {
+    super(detail.message || 'The broker returned an error without a message.');
+    this.detail = detail;
+  }
+}
+
+/** @type {(error: unknown, ...codes: Api.ErrorCode[]) => boolean} */
+export const hasCode = (error, ...codes) => error instanceof ApiError && codes.some((code) => code === error.detail.code);
+
+/** @param {Method} method */
+export const urlOf = (method) => new URL(`api/millrace.v1.${method.replace('.', 'Service/')}`, location.href).href;
+
+/** @type {(method: Method, message?: string) => ApiError} */
+const noResponse = (method, message = 'The broker is not responding. Check that it is running. This page reconnects automatically.') =>
+  new ApiError({ message, effect: READS.test(method) ? 'NOT_WRITTEN' : 'UNKNOWN' });
+
+/** @type {(method: Method, response: Response) => Promise<ApiError>} */
+async function errorOf(method, response) {
+  if (response.status === 401 && method !== 'Access.Login') dispatchEvent(new Event(LOGIN_NEEDED));
+  const text = await response.text();
+  const message = `HTTP ${response.status}: ${text.slice(0, 500)}`;
+  try {
+    /** @type {Api.ErrorDetail} */
+    const detail = JSON.parse(text).error;
+    return response.status >= 500 && detail.effect === 'EFFECT_UNSPECIFIED' ? noResponse(method, detail.message) : new ApiError(detail);
+  } catch {
+    return response.status >= 500 ? noResponse(method, message) : new ApiError({ message });
+  }
+}
+
+/** @type {(method: Method, request: unknown, options: Options) => Promise<Response>} */
+async function send(method, request, { broker = -1, signal }) {
+  // The login cookie counts only together with the second header, which other sites cannot send.
+  const headers = new Headers({ 'Content-Type': 'application/json', 'Millrace-Console': '1' });
+  if (broker >= 0) headers.set('Millrace-Broker', String(broker));
+  if (NAMESPACE && !WITHOUT_NAMESPACE.test(method)) headers.set('Millrace-Namespace', encodeURIComponent(NAMESPACE));
+  const attempt = () =>
+    fetch(urlOf(method), { method: 'POST', headers, body: JSON.stringify(request), signal }).catch(() => signal?.throwIfAborted());
+  let response = await attempt();
+  if (!response && READS.test(method)) {
+    // A browser also drops its requests when the machine's network changes.
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MILLIS));
+    response = await attempt();
+  }
+  if (!response) throw noResponse(method);
+  if (!response.ok) throw await errorOf(method, response);
+  return response;
+}
+
+/** @type {<M extends Method>(method: M, request: Api.Request<M>, options?: Options) => Promise<Api.Response<M>>} */
+export const call = async (method, request, options = {}) => {
+  const response = await send(method, request, options);
+  return response.json().catch(() => Promise.reject(noResponse(method)));
+};
+
+/**
+ * Yields the responses of a streaming method as they arrive.
+ * @template {Method} M
+ * @param {M} method
+ * @param {Api.Request<M>} request
+ * @param {Options} options
+ * @returns {AsyncGenerator<Api.Response<M>>}
+ */
+export async function* stream(method, request, options = {}) {
+  const reader = required((await send(method, request, options)).body)
+    .pipeThrough(new TextDecoderStream())
+    .getReader();
+  try {
+    let partial = '';
+    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+      const lines = chunk.value.split('\n');
+      lines[0] = partial + lines[0];
+      partial = lines.pop() ?? '';
+      for (const message of lines.map((line) => JSON.parse(line))) {
+        if (message.error) throw new ApiError(message.error);
+        yield message;
+      }
+    }
+  } finally {
+    reader.cancel().catch(() => {}); // a failed stream has already thrown
+  }
+}
+
+/**
+ * Returns a field that the broker always sets.
+ * @type {<T>(field: T) => NonNullable<T>}
+ */
+export const required = (field) => {
+  if (field === undefined || field === null) throw new Error('The response of the broker is incomplete. Reload the page.');
+  return field;
+};
+
+/**
+ * Throws the first error among the results for the parts of a request.
+ * @type {<T extends {error?: Api.ErrorDetail}>(results: T[]) => T[]}
+ */
+export const checked = (results) => {
+  const error = results.find((result) => result.error)?.error;
+  if (error) throw new ApiError(error);
+  return results;
+};
+
+/**
+ * Returns undefined if the user may not make the call.
+ * @type {<T>(response: Promise<T>) => Promise<T | undefined>}
+ */
+export const ifAllowed = (response) => response.catch((error) => (hasCode(error, 'NOT_AUTHORIZED') ? undefined : Promise.reject(error)));

@@ -1,0 +1,70 @@
+// Keeps the data of the open page up to date.
+import { update } from '../view.js';
+import { ApiError, hasCode } from './client.js';
+
+const RELOAD = 'reload-data';
+/** A slow load is repeated less often: the pause is at least this multiple of its duration. */
+const REST = 5;
+const MAX_PAUSE_MILLIS = 15000;
+const RECONNECT_MILLIS = 5000;
+
+/** Reloads everything on the page. */
+export const reload = () => dispatchEvent(new Event(RELOAD));
+
+/**
+ * Loads now, and then every `seconds` while the page is visible. With 0, it loads again only after an action or a lost connection.
+ * `inputs` returns what `load` reads from the address; a change loads immediately. `isHeld` suspends the repetition.
+ * @type {<T>(signal: AbortSignal, seconds: number, load: (options: {signal: AbortSignal}) => Promise<T>,
+ *   inputs?: () => unknown, isHeld?: () => unknown) => Polled<T>}
+ */
+export function poll(signal, seconds, load, inputs = () => null, isHeld = () => false) {
+  /** @type {Polled<never>} */
+  const polled = { stale: false, refresh: run };
+  let running = new AbortController();
+  let loadedInputs = '';
+  let timer = 0;
+
+  function stop() {
+    clearTimeout(timer);
+    running.abort();
+  }
+
+  async function run() {
+    stop();
+    running = new AbortController();
+    const own = running.signal;
+    const start = performance.now();
+    loadedInputs = JSON.stringify(inputs());
+    const result = await load({ signal: own }).then(
+      (value) => ({ value, error: undefined }),
+      (error) => ({ error }),
+    );
+    if (own.aborted) return;
+    Object.assign(polled, polled.stale && { value: undefined }, result, { stale: false });
+    update();
+    const pause = Math.max(seconds * 1000, Math.min(MAX_PAUSE_MILLIS, REST * (performance.now() - start)));
+    // Each refused call is written to the audit log.
+    if (seconds && !hasCode(result.error, 'NOT_AUTHORIZED')) timer = setTimeout(runWhenWatched, pause);
+    else if (result.error instanceof ApiError && !result.error.detail.code) timer = setTimeout(runWhenWatched, RECONNECT_MILLIS);
+  }
+
+  function runWhenWatched() {
+    if (document.hidden || isHeld()) timer = setTimeout(runWhenWatched, 500);
+    else run();
+  }
+
+  addEventListener(
+    'hashchange',
+    () => {
+      if (JSON.stringify(inputs()) === loadedInputs) return;
+      polled.stale = true;
+      update();
+      run();
+    },
+    { signal },
+  );
+  addEventListener(RELOAD, run, { signal });
+  signal.addEventListener('abort', stop);
+  run();
+  return polled;
+}

@@ -1,0 +1,103 @@
+// Renders form fields from their descriptions.
+import { reload } from '../api/poll.js';
+import { param, setParams } from '../router.js';
+import { html, inputOf, live, nothing, repeat, update, when } from '../view.js';
+
+/** @type {(fields: Field[], values: Values) => Field[]} */
+export const visible = (fields, values) => fields.filter((field) => !field.when || field.when(values));
+
+/** @param {Field} field */
+const defaultOf = (field) => field.value ?? field.options?.flat()[0] ?? '';
+
+/** @type {(fields: Field[]) => Values} */
+export const defaults = (fields) => Object.fromEntries(fields.map((field) => [field.name, defaultOf(field)]));
+
+/**
+ * Returns the values with those of hidden fields cleared.
+ * @type {(fields: Field[], values: Values) => Values}
+ */
+export function effective(fields, values) {
+  const shown = visible(fields, values);
+  return Object.fromEntries(fields.map((field) => [field.name, shown.includes(field) ? values[field.name] : '']));
+}
+
+/** @type {(field: Field, id: string, value: string, set: (value: string) => void) => Content} */
+function control(field, id, value, set) {
+  const { type, options, required, placeholder = nothing } = field;
+  const hint = field.hint ? `${id}-hint` : nothing;
+  const onInput = async (/** @type {Event} */ event) => {
+    const input = inputOf(event);
+    if (type === 'checkbox') set(input.checked ? 'on' : '');
+    else set(type === 'file' ? ((await input.files?.[0]?.text()) ?? '') : input.value);
+  };
+  if (options) {
+    const choices = options.map((option) => [option].flat());
+    return html`
+      <select id=${id} aria-describedby=${hint} @change=${onInput}>
+        ${choices.map(([choice, label = choice]) => html`<option value=${choice} .selected=${choice === value}>${label}</option>`)}
+      </select>`;
+  }
+  if (type === 'checkbox' || type === 'file')
+    return html`<input id=${id} type=${type} aria-describedby=${hint} .checked=${!!value} @change=${onInput}>`;
+  if (type === 'textarea') {
+    return html`<textarea id=${id} rows=${field.rows ?? 2} placeholder=${placeholder} aria-describedby=${hint} spellcheck="false" autocapitalize="none"
+      .value=${live(value)} @input=${onInput}></textarea>`;
+  }
+  return html`<input id=${id} type=${type ?? 'text'} min=${type === 'number' ? 0 : nothing} step=${type === 'datetime-local' ? 1 : nothing}
+    placeholder=${placeholder} aria-describedby=${hint} ?required=${required} spellcheck="false" autocapitalize="none"
+    autocomplete=${type === 'password' ? 'new-password' : 'off'} .value=${live(value)} @input=${onInput}>`;
+}
+
+/**
+ * Renders fields that write to `values`.
+ * @type {(form: string, fields: Field[], values: Values, onChange: () => void) => Content}
+ */
+export const inputs = (form, fields, values, onChange) =>
+  repeat(
+    visible(fields, values),
+    (field) => field.name,
+    (field) => {
+      const id = `${form}-${field.name}`;
+      return html`
+    <div class="field ${field.options ? 'choice' : (field.type ?? 'text')} ${field.half ? 'half' : ''}">
+      <label for=${id}>${field.label}</label>
+      ${control(field, id, values[field.name], (value) => {
+        values[field.name] = value;
+        onChange();
+      })}
+      ${when(field.hint, (hint) => html`<small id="${id}-hint">${hint}</small>`)}
+    </div>`;
+    },
+  );
+
+/**
+ * A form that asks a question. Submitting it writes its values to the address.
+ * @param {Field[]} fields
+ */
+export function queryForm(fields) {
+  /** @type {() => Values} */
+  const submitted = () => Object.fromEntries(fields.map((field) => [field.name, param(field.name) || defaultOf(field)]));
+  let seen = '';
+  let draft = submitted();
+
+  /** @param {Values} params */
+  function submit(params) {
+    const before = location.hash;
+    setParams({ ...effective(fields, draft), ...params });
+    if (location.hash === before) reload();
+  }
+
+  /** @type {(buttons: Content, params?: Values) => Content} */
+  function view(buttons, params = {}) {
+    if (seen !== JSON.stringify(submitted())) {
+      draft = submitted();
+      seen = JSON.stringify(draft);
+    }
+    const onSubmit = (/** @type {Event} */ event) => {
+      event.preventDefault();
+      submit(params);
+    };
+    return html`<form class="query" @submit=${onSubmit}>${inputs('query', fields, draft, update)}<div class="buttons">${buttons}</div></form>`;
+  }
+  return { submitted, submit, view };
+}

@@ -1,0 +1,122 @@
+// The viewer of records and queue messages.
+import { byteLength, hexDump, indented, jsonTokens, preview, toText } from '../api/bytes.js';
+import { fieldText, findField } from '../api/fields.js';
+import { TIME_ZONE, bytes, count, preciseTime, time } from '../format.js';
+import { href, link, param, setParams } from '../router.js';
+import { guard, html, when } from '../view.js';
+import { copy } from './clipboard.js';
+import { icon } from './icons.js';
+import { notice, properties } from './parts.js';
+import { table } from './table.js';
+
+/** More tokens than this are shown without colors. */
+const MAX_COLORED_TOKENS = 5000;
+
+/** @param {string[]} tokens */
+function colored(tokens) {
+  if (tokens.length > MAX_COLORED_TOKENS) return indented(tokens).join('');
+  return indented(tokens).map((token, index) => {
+    if (/^[{}[\],:]/.test(tokens[index])) return token;
+    const kind = tokens[index + 1] === ':' ? 'name' : 'string';
+    return html`<span class="json-${token.startsWith('"') ? kind : 'literal'}">${token}</span>`;
+  });
+}
+
+/** @type {(base64: string, wanted: string) => Content} */
+function payload(base64, wanted) {
+  const text = toText(base64);
+  const tokens = jsonTokens(text);
+  const formats = [...(tokens ? ['JSON'] : []), ...(text === undefined ? [] : ['Text']), 'Hex'];
+  const format = formats.includes(wanted) ? wanted : formats[0];
+  const plain = format === 'Hex' ? hexDump(base64) : text;
+  return html`
+    <div class="payload">
+      <div class="heading">
+        <span class="caption">Value, ${bytes(byteLength(base64))}</span>
+        <div class="buttons">
+          ${formats.map((each) => html`<button type="button" class="plain" aria-pressed=${each === format} @click=${() => setParams({ as: each })}>${each}</button>`)}
+          <button type="button" class="plain" @click=${() => copy(text ?? base64)}>${icon('copy')} Copy${text === undefined ? ' Base64' : ''}</button>
+        </div>
+      </div>
+      <pre tabindex="0" class=${format.toLowerCase()}>${tokens && format === 'JSON' ? colored(tokens) : plain}</pre>
+    </div>`;
+}
+
+/** @type {(title: string, content: Content) => Content} */
+const captioned = (title, content) => html`<div><div class="caption">${title}</div>${content}</div>`;
+
+/** @param {string | undefined} base64 */
+const whole = (base64) => html`<code>${toText(base64) || preview(base64)}</code>`;
+
+/** @param {Api.TableField[]} fields */
+const fieldPairs = (fields) =>
+  fields.map((field) => [
+    field.name,
+    field.timestampSeconds ? time(Number(field.timestampSeconds) * 1000) : html`<code>${fieldText(field)}</code>`,
+  ]);
+
+/** @param {string} name */
+export const exchangeLink = (name) => link(['exchange', name], name || '(default)');
+
+/** @param {Api.MessageDeath[]} deaths */
+const deathTable = (deaths) =>
+  captioned(
+    'Dead-letter history, latest first',
+    table(deaths, {
+      id: 'deaths',
+      label: 'Dead-letter history',
+      columns: [
+        { name: 'Queue', cell: (death) => link(['queue', death.queue]), style: 'title' },
+        { name: 'Reason', cell: (death) => deathReason(death.reason), style: 'prose' },
+        { name: 'Count', cell: (death) => count(death.count) },
+        { name: 'Time', cell: (death) => time(death.timeMillis) },
+        { name: 'Exchange', cell: (death) => death.exchange },
+        { name: 'Routing keys', cell: (death) => death.routingKeys.join(', ') },
+      ],
+    }),
+  );
+
+const AMQP_REASONS = new Map([
+  ['rejected', 'rejected by a consumer'],
+  ['expired', 'expired: its time to live ended'],
+  ['maxlen', 'maxlen: the queue was full'],
+  ['delivery_limit', 'delivery_limit: redelivered too often'],
+]);
+
+/** @param {string} reason */
+export const deathReason = (reason) => AMQP_REASONS.get(reason) ?? reason;
+
+/** @type {(topic: string, record: StoredRecord, buttons?: Content) => Content} */
+export function recordViewer(topic, record, buttons) {
+  const { amqp, deaths = [], value, valueBytes } = record;
+  const page = ['record', topic, record.partition, record.offset];
+  const amqpHeaders = (findField(amqp?.properties, 'headers')?.table?.fields ?? []).filter(
+    ({ name }) => !deaths.length || !/^x-(first-|last-)?death/.test(name),
+  );
+  const headers = amqp ? fieldPairs(amqpHeaders) : record.headers.map((header) => [header.key, whole(header.value)]);
+  return html`
+    <div class="stack">
+      ${when(deaths.length, () => deathTable(deaths))}
+      ${when(valueBytes, () => notice(html`This is the beginning of a value of ${bytes(valueBytes)}. ${link(page, 'Open the whole record')}`))}
+      <div class="columns">
+        ${value ? guard([value, param('as')], () => payload(value, param('as'))) : captioned('Value', notice(value === '' ? 'Empty.' : 'None: this record is a tombstone.'))}
+        <div class="stack">
+          ${captioned(
+            'Properties',
+            properties([
+              ['Key', record.key && whole(record.key)],
+              ['Position', link(page, `partition ${record.partition}, offset ${record.offset}`)],
+              ['Time', `${preciseTime(record.timestampMillis)} ${TIME_ZONE}`],
+              ['Exchange', amqp && exchangeLink(amqp.exchange)],
+              ['Routing key', amqp?.routingKey || undefined],
+              ...fieldPairs(amqp?.properties.filter(({ name }) => name !== 'headers') ?? []),
+            ]),
+          )}
+          ${when(headers.length, () => captioned('Headers', properties(headers)))}
+        </div>
+      </div>
+      <div class="buttons">
+        <button type="button" @click=${() => copy(new URL(href(page), location.href).href)}>Copy link</button>${buttons}
+      </div>
+    </div>`;
+}

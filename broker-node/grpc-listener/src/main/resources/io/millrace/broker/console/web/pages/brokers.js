@@ -1,0 +1,134 @@
+// The brokers, and the shards that they host.
+import { addBroker, finalizeUpgrade, verifyReplicas } from '../actions/cluster.js';
+import { call } from '../api/client.js';
+import { callAll, combine, members } from '../api/cluster.js';
+import { poll } from '../api/poll.js';
+import { may } from '../api/session.js';
+import { button } from '../components/dialog.js';
+import { findingList } from '../components/findings.js';
+import { badge, heading, loaded, notice, section } from '../components/parts.js';
+import { numeric, table } from '../components/table.js';
+import { address, byteRate, bytes, count, percent, seconds } from '../format.js';
+import { link } from '../router.js';
+import { html, outlet, when } from '../view.js';
+import { balancing } from './balancing.js';
+import { clusterFindings } from './health.js';
+
+const METRICS = ['machine.cpu.part', 'disk.usable.bytes', 'broker.force.p99.seconds', 'broker.appended.bytes.per.second', 'disk.full'];
+
+/** @param {number} id */
+export const leaderLink = (id) => (id < 0 ? badge('none', 'bad') : link(['broker', id], `Broker ${id}`));
+
+/** @param {Api.BrokerDescription} broker */
+export function brokerState({ reachable, state }) {
+  if (state === 'removed') return badge(state);
+  if (!reachable) return badge('unreachable', 'bad');
+  return state === 'active' ? badge('online', 'good') : badge(state, 'warn');
+}
+
+/** @type {(cluster: Api.DescribeClusterResponse, id: number) => Api.ShardDescription[]} */
+export const shardsOn = (cluster, id) => cluster.shards.filter((shard) => shard.replicas.some((replica) => replica.broker === id));
+
+/** @param {Api.DescribeClusterResponse} cluster */
+export const isStandalone = (cluster) => !cluster.brokers.some((broker) => broker.clusterPort);
+
+/** @param {Api.DescribeClusterResponse} cluster */
+export const replicaMoves = ({ moves }) =>
+  when(moves.length, () =>
+    section(
+      'Replica moves',
+      table(moves, {
+        id: 'moves',
+        label: 'Replica moves',
+        columns: [
+          { name: 'Shard', value: (move) => move.shard },
+          { name: 'From broker', value: (move) => move.from.join(', ') },
+          { name: 'To broker', value: (move) => move.to.join(', ') },
+          { name: 'State', value: (move) => move.state, style: 'prose' },
+        ],
+      }),
+    ),
+  );
+
+/** @param {Api.ShardDescription[]} shards */
+const shardTable = (shards) =>
+  table(shards, {
+    id: 'shards',
+    label: 'Shards',
+    columns: [
+      {
+        name: 'Shard',
+        value: (shard) => shard.id,
+        cell: ({ id, kind }) => [`Shard ${id} `, when(kind === 'metadata', () => badge(kind))],
+        style: 'title',
+      },
+      { name: 'Leader', value: (shard) => shard.leader, cell: (shard) => leaderLink(shard.leader) },
+      {
+        name: 'Replicas on brokers',
+        style: 'double',
+        cell: (shard) =>
+          html`<div class="replicas">${shard.replicas.map(
+            (replica) => html`
+        <span class="${replica.broker === shard.leader ? 'leader' : ''} ${replica.problem ? 'bad' : ''}">${replica.broker}${replica.problem && `: ${replica.problem}`}</span>`,
+          )}</div>`,
+      },
+      numeric('Replica lag', (shard) => Math.max(0, ...shard.replicas.map((replica) => Number(replica.lag))), count, 'minor'),
+      numeric('Term', (shard) => shard.term, count, 'minor'),
+      numeric('Entries', (shard) => shard.appliedIndex, count, 'minor'),
+    ],
+  });
+
+/** @type {(cluster: Api.DescribeClusterResponse, histories: Api.ReadHistoryResponse[]) => Content} */
+function brokerTable(cluster, histories) {
+  const hasMetrics = may(['monitor', 'cluster']);
+  return table(
+    members(cluster).map((broker) => ({ ...broker, metrics: combine(histories.filter((each) => each.broker === broker.id)) })),
+    {
+      label: 'Brokers',
+      columns: [
+        {
+          name: 'Broker',
+          value: (row) => row.id,
+          cell: (row) => html`${leaderLink(row.id)}<small>${address(row.endpoint)}${row.rack && ` · rack ${row.rack}`}</small>`,
+          style: 'title',
+        },
+        { name: 'State', value: (row) => `${row.reachable} ${row.state}`, cell: brokerState },
+        { name: 'Version', value: (row) => row.version, style: 'double' },
+        cluster.shards.length > 0 && numeric('Replicas', (row) => shardsOn(cluster, row.id).length),
+        cluster.shards.length > 0 && numeric('Leaders', (row) => cluster.shards.filter((shard) => shard.leader === row.id).length),
+        hasMetrics && numeric('Disk free', (row) => row.metrics.last('disk.usable.bytes'), bytes),
+        hasMetrics && numeric('Writes', (row) => row.metrics.last('broker.appended.bytes.per.second'), byteRate),
+        hasMetrics && numeric('fsync p99', (row) => row.metrics.last('broker.force.p99.seconds'), seconds),
+        hasMetrics && numeric('CPU', (row) => row.metrics.last('machine.cpu.part'), percent),
+      ],
+    },
+  );
+}
+
+/** @param {Api.DescribeClusterResponse} cluster */
+function clusterButtons(cluster) {
+  const supported = Math.min(...members(cluster).map((broker) => broker.formats));
+  return [
+    when(!isStandalone(cluster), () => button(addBroker())),
+    button(verifyReplicas),
+    when(supported > cluster.formats, () => button(finalizeUpgrade(cluster.formats, supported))),
+  ];
+}
+
+/** @type {Page} */
+export function brokersPage(_, signal) {
+  const described = poll(signal, 5, (options) => call('Admin.DescribeCluster', { withHealth: true }, options));
+  const histories = poll(signal, 15, (options) => callAll('Admin.ReadHistory', { figures: METRICS, samples: 20 }, options));
+  const showBalancing = outlet(signal);
+  return () => html`
+    ${heading('Brokers', { actions: when(described.value, clusterButtons) })}
+    ${loaded(
+      described,
+      (cluster) => html`
+      ${findingList(clusterFindings(cluster, combine(histories.value ?? [])))}
+      ${brokerTable(cluster, histories.value ?? [])}
+      ${replicaMoves(cluster)}
+      ${cluster.shards.length ? section('Shards', shardTable(cluster.shards)) : notice('Shards and reassignments require the describe permission on the cluster.')}
+      ${when(cluster.shards.length && cluster.formats >= 3, () => showBalancing('', balancing))}`,
+    )}`;
+}

@@ -1,0 +1,195 @@
+// Decides what needs attention, and what to do about it.
+import { entityName, isRate } from '../actions/quotas.js';
+import { call } from '../api/client.js';
+import { readMetrics } from '../api/cluster.js';
+import { listGroups } from '../api/groups.js';
+import { listQueues } from '../api/queues.js';
+import { hasRight, session } from '../api/session.js';
+import { capitalized, duration, percent, plural, words } from '../format.js';
+import { href } from '../router.js';
+import { NEARLY_FULL, listQuotas } from './quotas.js';
+
+/** @import { Finding } from '../components/findings.js' */
+/** @import { Metrics } from '../api/cluster.js' */
+/** @import { Options } from '../api/client.js' */
+/** @typedef {Awaited<ReturnType<typeof loadApplications>>} Applications */
+
+/** Younger backlogs of active consumers are normal. */
+const LATE_MILLIS = 60000;
+/** Dead and unroutable messages count as new for this long. */
+const RECENT_MILLIS = 15 * 60000;
+/** Lag is compared with that of two minutes ago. */
+const TREND_SAMPLES = 9;
+const MAX_INSPECTED_QUEUES = 8;
+
+const CHECK_LOG = 'If the problem persists, check the log of that broker.';
+const STARTING = 'This is normal while brokers are starting. Otherwise, check that all brokers are running and can reach each other.';
+
+/** @type {Record<Api.ProblemCode, string>} */
+const ADVICE = {
+  PROBLEM_CODE_UNSPECIFIED: CHECK_LOG,
+  CLUSTER_NOT_FORMED: STARTING,
+  BROKER_NOT_REGISTERED: STARTING,
+  BROKER_UNREACHABLE: 'Check the host and restart the broker. It catches up automatically.',
+  LISTENER_MISSING: 'Configure the same Kafka listeners on all brokers.',
+  SHARD_LEADERLESS: 'Its partitions are unavailable until a majority of its replicas are online. Start the missing brokers.',
+  REPLICA_QUARANTINED: 'In a cluster, the replica is rebuilt automatically from other brokers. On a standalone broker, restore a backup.',
+  REPLICA_COPYING: 'The copy continues automatically.',
+  REPLICA_COPY_FAILED: `The copy is retried automatically. ${CHECK_LOG}`,
+  REPLICA_DAMAGED: 'The data is repaired from another replica, if one exists. If corruption keeps occurring, replace the disk.',
+  REPLICA_LAGGING: 'The replica catches up automatically. If the lag does not decrease, its disk or network is too slow.',
+  REPLICA_MISSING: `A newly assigned replica is created automatically. ${CHECK_LOG}`,
+};
+
+/** @type {(condition: unknown, target: string, text: string, advice: string, tone?: Finding['tone']) => Finding[]} */
+const report = (condition, target, text, advice, tone = 'warn') => (condition ? [{ tone, text, advice, href: target }] : []);
+
+/** @type {(subject: string, error: unknown) => Finding[]} */
+export const failedCheck = (subject, error) =>
+  report(error, '', `Failed to check ${subject}.`, error instanceof Error ? error.message : '', 'bad');
+
+/** @type {(cluster: Api.DescribeClusterResponse, metrics: Metrics) => Finding[]} */
+export const clusterFindings = (cluster, metrics) => [
+  ...cluster.problemDetails.flatMap(({ code, message, broker }) =>
+    report(true, href(broker === undefined ? ['brokers'] : ['broker', broker]), message, ADVICE[code], 'bad'),
+  ),
+  ...report(
+    metrics.last('disk.full') > 0,
+    href(['brokers']),
+    'A disk is full: writes are rejected.',
+    'Delete or trim topics, shorten their retention, or free disk space. Writes then resume automatically.',
+    'bad',
+  ),
+];
+
+/** @type {(group: import('../api/groups.js').Group, metrics: Metrics) => Finding[]} */
+function groupFindings({ name, state, lagRecords, lagMillis }, metrics) {
+  const target = href(['group', name]);
+  const lag = plural(lagRecords, 'record');
+  const earlier = metrics.values('group.lag.records', name).slice(-TREND_SAMPLES).find(Number.isFinite) ?? NaN;
+  if (!(lagRecords > 0) || lagRecords < earlier) return [];
+  // Consumers that assign partitions themselves are not members, so a young backlog proves nothing.
+  if (state === 'EMPTY')
+    return report(
+      !(lagMillis < LATE_MILLIS),
+      target,
+      `Group ${name} has a lag of ${lag} and no members.`,
+      'Start its consumers, or delete the group if it is unused.',
+    );
+  return report(
+    lagMillis > LATE_MILLIS && lagRecords >= earlier,
+    target,
+    `The lag of group ${name} is ${lagRecords > earlier ? 'growing' : 'not decreasing'}: ${lag}.`,
+    `The oldest has waited ${duration(lagMillis)}. Its consumers are too slow, or a record blocks them.`,
+  );
+}
+
+/** @type {(queue: Api.AmqpQueueInfo & {paused?: boolean}, hasDeadLetters: boolean, metrics: Metrics) => Finding[]} */
+function queueFindings({ name, statistics, paused }, hasDeadLetters, metrics) {
+  const tab = (/** @type {string} */ label) => href(['queue', name, label]);
+  if (!statistics) return report(true, tab('ready'), `The leader of queue ${name} did not respond.`, 'Check the brokers.');
+  const [ready, unacked] = [Number(statistics.ready), Number(statistics.unacked)];
+  const dead = metrics.values('queue.dead.messages', name).slice(-RECENT_MILLIS / metrics.stepMillis);
+  const newDead = Number(statistics.dead) - Math.min(dead[0] || 0, ...dead.filter(Number.isFinite));
+  const isStuck = unacked && Number(statistics.oldestMillis) > 5 * LATE_MILLIS && !statistics.acked?.perSecond;
+  return [
+    ...report(
+      hasDeadLetters,
+      tab('ready'),
+      `Queue ${name} holds ${plural(ready, 'dead letter')}.`,
+      'Read why they failed, then return them to their source.',
+    ),
+    ...report(
+      ready && !hasDeadLetters && (paused || !statistics.consumers),
+      tab('ready'),
+      `Queue ${name} has ${plural(ready, 'ready message')} and ${paused ? 'is paused' : 'no consumers'}.`,
+      paused ? 'Resume it when its consumers are ready.' : 'Start its consumers, or delete the queue if it is unused.',
+    ),
+    ...report(
+      newDead > 0,
+      tab('dead'),
+      `Queue ${name} has ${plural(newDead, 'new dead message')}.`,
+      'Read why they failed, then redrive or discard them.',
+    ),
+    ...report(
+      isStuck,
+      tab('consumers'),
+      `Queue ${name} has ${plural(unacked, 'unacked message')} and no recent acks.`,
+      'If a consumer is stuck, disconnect it to requeue its messages.',
+    ),
+  ];
+}
+
+/** @param {Api.UnroutableMessages} unroutable */
+const routeFindings = ({ exchange, messages, lastMillis, lastRoutingKey }) =>
+  report(
+    Date.now() - Number(lastMillis) < RECENT_MILLIS,
+    href(['exchange', exchange], { key: lastRoutingKey, test: 'on' }),
+    `Exchange ${exchange || '(default)'} routed ${plural(messages, 'message')} to no queue.`,
+    'Test the route to see why no binding matches.',
+  );
+
+/** @param {import('./quotas.js').Quota} quota */
+const quotaFindings = (quota) =>
+  report(
+    !isRate(quota.kind) && quota.share >= NEARLY_FULL,
+    href(['quotas']),
+    `${capitalized(entityName(quota))} uses ${percent(quota.share)} of its quota of ${words(quota.kind)}.`,
+    'Delete or trim topics, or raise the quota.',
+  );
+
+/**
+ * Returns the names of the unconsumed queues that begin with a dead letter.
+ * @type {(queues: Api.AmqpQueueInfo[], options: Options) => Promise<string[]>}
+ */
+async function deadLetterQueues(queues, options) {
+  const candidates = queues.filter(({ statistics }) => Number(statistics?.ready) && !statistics?.consumers).slice(0, MAX_INSPECTED_QUEUES);
+  const results = await Promise.allSettled(
+    candidates.map(
+      async ({ name }) =>
+        (await hasRight(['read', 'queue', name])) &&
+        (
+          await call(
+            'Queue.BrowseQueue',
+            { queue: name, view: 'VIEW_READY', allPartitions: true, limit: 1, withContent: true, maxValueBytes: 0 },
+            options,
+          )
+        ).messages[0]?.deaths.length,
+    ),
+  );
+  return results.flatMap((result, index) => (result.status === 'fulfilled' && result.value ? [candidates[index].name] : []));
+}
+
+/** @param {Options} options */
+export async function loadApplications(options) {
+  const [{ groups, problems }, queues, { exchanges }, quotas] = await Promise.all([
+    listGroups(options),
+    listQueues(options),
+    call('Exchange.ListUnroutable', {}, options),
+    listQuotas(options),
+  ]);
+  const of = [...groups.filter((group) => group.lagRecords), ...queues.filter((queue) => Number(queue.statistics?.dead))].map(
+    ({ name }) => name,
+  );
+  const [metrics, withDeadLetters] = await Promise.all([
+    readMetrics({ figures: ['group.lag.records', 'queue.dead.messages'], of, samples: 60 }, options),
+    deadLetterQueues(queues, options),
+  ]);
+  return {
+    groups,
+    queues,
+    quotas: quotas.filter(({ type, name }) => name === (type === 'USER' ? session.user : session.namespace)),
+    findings: [
+      ...report(
+        problems.length || groups.some((group) => !group.lag),
+        href(['groups']),
+        'The lag of some groups is unknown.',
+        problems[0] ?? 'Their leaders did not respond in time.',
+      ),
+      ...quotas.flatMap(quotaFindings),
+      ...groups.flatMap((group) => groupFindings(group, metrics)),
+      ...queues.flatMap((queue) => queueFindings(queue, withDeadLetters.includes(queue.name), metrics)),
+      ...exchanges.flatMap(routeFindings),
+    ],
+  };
+}

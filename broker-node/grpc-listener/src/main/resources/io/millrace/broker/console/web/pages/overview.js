@@ -1,0 +1,129 @@
+// The verdict on the cluster and its applications.
+import { createQueue } from '../actions/queues.js';
+import { createTopic } from '../actions/topics.js';
+import { call } from '../api/client.js';
+import { NO_METRICS, members, readMetrics } from '../api/cluster.js';
+import { poll } from '../api/poll.js';
+import { may } from '../api/session.js';
+import { spark } from '../components/chart.js';
+import { button } from '../components/dialog.js';
+import { findingList } from '../components/findings.js';
+import { icon } from '../components/icons.js';
+import { empty, figures, loaded, section } from '../components/parts.js';
+import { nameColumn, numeric, table } from '../components/table.js';
+import { byteRate, count, duration, percent, plural, rate, seconds } from '../format.js';
+import { link, param } from '../router.js';
+import { html, when } from '../view.js';
+import { replicaMoves } from './brokers.js';
+import { connectPanel } from './connect.js';
+import { clusterFindings, failedCheck, loadApplications } from './health.js';
+import { MESSAGE_COLUMNS } from './queues.js';
+import { quotaTable } from './quotas.js';
+
+/** @import { Finding } from '../components/findings.js' */
+
+const MAX_FINDINGS = 8;
+const TOP_ROWS = 5;
+
+/** @type {[string, string, import('../format.js').Format][]} */
+const TILES = [
+  ['Records in', 'records.per.second', rate],
+  ['Bytes out', 'broker.read.bytes.per.second', byteRate],
+  ['fsync p99', 'broker.force.p99.seconds', seconds],
+  ['CPU', 'machine.cpu.part', percent],
+];
+
+/** @type {(cluster: Api.DescribeClusterResponse, findings: Finding[], isChecking: boolean) => Content} */
+function verdict(cluster, findings, isChecking) {
+  const tone = findings[0]?.tone ?? (isChecking ? '' : 'good');
+  const healthy = cluster.shards.length ? 'Cluster is healthy' : 'No problems found';
+  const withoutFindings = isChecking ? 'Checking…' : healthy;
+  const online = members(cluster).filter((broker) => broker.reachable).length;
+  const isAllShown = param('problems') || findings.length <= MAX_FINDINGS;
+  return html`
+    <div class="verdict ${tone}" aria-busy=${isChecking}>
+      ${icon(tone || 'overview')}
+      <div>
+        <h1>${findings.length ? `${plural(findings.length, 'problem')} ${findings.length === 1 ? 'needs' : 'need'} attention` : withoutFindings}</h1>
+        <p class="about">
+          ${online} of ${plural(members(cluster).length, 'broker')} online · version ${cluster.version}
+          ${when(!cluster.shards.length, () => '· You see only the topics, groups and queues that you may describe.')}
+        </p>
+      </div>
+    </div>
+    ${findingList(isAllShown ? findings : findings.slice(0, MAX_FINDINGS))}
+    ${when(!isAllShown, () => html`<div>${link([''], `Show all ${count(findings.length)}`, { problems: 'all' })}</div>`)}`;
+}
+
+/** @type {<Row>(rows: Row[], amount: (row: Row) => number) => Row[]} */
+const largest = (rows, amount) =>
+  rows
+    .filter((row) => amount(row) > 0)
+    .sort((a, b) => amount(b) - amount(a))
+    .slice(0, TOP_ROWS);
+
+/** @param {import('./health.js').Applications} applications */
+const backlogs = ({ groups, queues }) => html`
+  <div class="columns">
+    ${section(
+      'Groups with most lag',
+      table(
+        largest(groups, (group) => group.lagRecords),
+        {
+          id: 'groups',
+          label: 'Groups with most lag',
+          empty: 'No group has lag.',
+          columns: [
+            nameColumn('group'),
+            numeric('Lag', (group) => group.lagRecords),
+            numeric('Time lag', (group) => group.lagMillis, duration),
+          ],
+        },
+      ),
+    )}
+    ${section(
+      'Longest queues',
+      table(
+        largest(queues, ({ statistics }) => Number(statistics?.ready) + Number(statistics?.unacked) + Number(statistics?.dead)),
+        {
+          id: 'queues',
+          label: 'Longest queues',
+          empty: 'No queue has messages.',
+          columns: [nameColumn('queue'), ...MESSAGE_COLUMNS],
+        },
+      ),
+    )}
+  </div>`;
+
+/** @type {Page} */
+export function overviewPage(_, signal) {
+  const cluster = poll(signal, 5, (options) => call('Admin.DescribeCluster', { withHealth: true }, options));
+  const metrics = poll(signal, 15, (options) => readMetrics({ figures: [...TILES.map(([, figure]) => figure), 'disk.full'] }, options));
+  const applications = poll(signal, 5, loadApplications);
+  const topics = poll(signal, 10, (options) => call('Admin.ListTopics', { withoutPartitions: true, limit: 1 }, options));
+  const connect = connectPanel(signal);
+
+  return () =>
+    loaded(cluster, (described) => {
+      const past = metrics.value ?? NO_METRICS;
+      const findings = [
+        ...failedCheck('the cluster', cluster.error),
+        ...clusterFindings(described, past),
+        ...failedCheck('groups and queues', !cluster.error && applications.error),
+        ...(applications.value?.findings ?? []),
+      ];
+      return html`
+      ${verdict(described, findings, !applications.value && !applications.error)}
+      ${when(may(['monitor', 'cluster']), () => figures(TILES.map(([name, figure, format]) => [name, format(past.last(figure)), spark(past.values(figure), format)])))}
+      ${
+        topics.value?.total === 0
+          ? empty(
+              html`<p>No topics yet. Create one here, or connect a client.</p><div class="buttons">${button(createTopic, 'primary')}${button(createQueue)}</div>`,
+            )
+          : when(applications.value, backlogs)
+      }
+      ${when(applications.value?.quotas, (quotas) => when(quotas.length, () => section('Quotas', quotaTable(quotas, 'quotas'))))}
+      ${replicaMoves(described)}
+      ${connect()}`;
+    });
+}

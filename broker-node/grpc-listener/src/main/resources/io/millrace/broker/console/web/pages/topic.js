@@ -1,0 +1,176 @@
+// A topic: its records, consumers, partitions and settings.
+import { publishRecord } from '../actions/publish.js';
+import { addPartitions, deleteTopic, editSetting, trimTopic } from '../actions/topics.js';
+import { NO_METRICS, readMetrics } from '../api/cluster.js';
+import { listGroups } from '../api/groups.js';
+import { poll } from '../api/poll.js';
+import { listQueues } from '../api/queues.js';
+import { TOPIC_SETTINGS, describeTopic, retention, settingText } from '../api/topics.js';
+import { chartsOf } from '../components/chart.js';
+import { button, openDialog } from '../components/dialog.js';
+import { warnings } from '../components/findings.js';
+import { badge, commas, figures, heading, loaded, properties, quiet, section, tabs } from '../components/parts.js';
+import { PAGE_ROWS, actions, numeric, pageNumber, table } from '../components/table.js';
+import { bytes, count, rate, sum, time, words } from '../format.js';
+import { href, link, param, path } from '../router.js';
+import { html, when } from '../view.js';
+import { exclusion } from './balancing.js';
+import { leaderLink } from './brokers.js';
+import { GROUP_COLUMNS } from './groups.js';
+import { QUEUE_COLUMNS } from './queues.js';
+import { recordsTab } from './records.js';
+import { APPEND_RATE } from './topics.js';
+
+/** A topic with more partitions shows its sampled size, which needs no calls to the leaders. */
+const MAX_SUMMED = 100;
+
+/** @type {Page} */
+function consumersTab(topic, signal) {
+  const groups = poll(signal, 5, listGroups);
+  const queues = poll(signal, 5, listQueues);
+  return () => html`
+    ${section(
+      'Groups',
+      loaded(groups, (all) => [
+        warnings(all.problems),
+        table(
+          all.groups.flatMap((group) =>
+            group.topics
+              .filter((lag) => lag.topic === topic)
+              .map((lag) => ({ ...group, lagRecords: Number(lag.records), lagMillis: Number(lag.millis) })),
+          ),
+          {
+            id: 'groups',
+            label: 'Groups',
+            sort: '-Lag',
+            empty: 'No group reads this topic.',
+            columns: GROUP_COLUMNS,
+          },
+        ),
+      ]),
+    )}
+    ${section(
+      'Queues',
+      loaded(queues, (all) =>
+        table(
+          all.filter((queue) => queue.topic === topic),
+          {
+            id: 'queues',
+            label: 'Queues',
+            empty: 'No queue reads this topic.',
+            columns: QUEUE_COLUMNS,
+          },
+        ),
+      ),
+    )}`;
+}
+
+/** @type {Page} */
+function partitionsTab(name, signal) {
+  const wanted = () => (param('sort') ? 0 : pageNumber() * PAGE_ROWS);
+  const topic = poll(signal, 5, (options) => describeTopic({ name, maxPartitions: wanted() }, options), wanted);
+  return () =>
+    loaded(topic, ({ partitions, partitionCount }) =>
+      table(partitions, {
+        label: 'Partitions',
+        total: partitionCount,
+        columns: [
+          {
+            name: 'Partition',
+            value: (row) => row.partition,
+            cell: ({ partition }) => link(['topic', name, 'records'], `Partition ${partition}`, { more: 'on', partition }),
+            style: 'title',
+          },
+          numeric('Records', (row) => row.records),
+          numeric('Size', (row) => row.bytes, bytes),
+          numeric('Leader', (row) => row.leader, leaderLink),
+          numeric('Shard', (row) => row.shard, count, 'minor'),
+          numeric('Start offset', (row) => row.logStart),
+          numeric('End offset', (row) => row.logEnd),
+          numeric('Oldest record', (row) => row.retention?.oldestMillis, time),
+          numeric('Expires', (row) => row.retention?.expiresMillis, time, 'minor'),
+        ],
+      }),
+    );
+}
+
+/** @param {Api.TopicDescription} topic */
+const settingsView = (topic) => html`
+  ${table(
+    [...new Set([...Object.keys(TOPIC_SETTINGS), ...Object.keys(topic.effectiveConfig)])].filter((key) => key in topic.effectiveConfig),
+    {
+      label: 'Settings',
+      empty: `Requires the describe_configs permission on topic ${topic.name}.`,
+      columns: [
+        { name: 'Setting', value: (key) => key, cell: (key) => html`${key}<small>${TOPIC_SETTINGS[key]?.about}</small>`, style: 'title' },
+        { name: 'Value', value: (key) => settingText(key, topic.effectiveConfig[key]) },
+        {
+          name: 'Source',
+          value: (key) => Number(key in topic.config),
+          cell: (key) => (key in topic.config ? badge('topic', 'good') : quiet('default')),
+        },
+        { name: 'Kafka name', value: (key) => TOPIC_SETTINGS[key]?.kafka },
+        actions((key) => button(editSetting(topic, key))),
+      ],
+    },
+  )}
+  ${properties([
+    ['Replicas', topic.replicas],
+    ['Key placement', words(topic.placement)],
+    ['Balancing', topic.balance === 'on' ? 'on' : `off: ${exclusion(topic.balance)}`],
+    ['Colocated with', commas(topic.colocated.map((other) => link(['topic', other])))],
+  ])}`;
+
+/** @type {(topic: Api.TopicDescription, metrics: import('../api/cluster.js').Metrics) => Content} */
+function topicFigures(topic, metrics) {
+  const total = (/** @type {'records' | 'bytes'} */ field) =>
+    topic.partitionCount > MAX_SUMMED ? metrics.last(`topic.${field}`, topic.name) : sum(topic.partitions, (partition) => partition[field]);
+  return figures([
+    ['Records', count(total('records'))],
+    ['Size', bytes(total('bytes'))],
+    ['Records in', rate(metrics.last(APPEND_RATE, topic.name))],
+    ['Partitions', count(topic.partitionCount)],
+    ['Retention', retention(topic)],
+  ]);
+}
+
+/** @type {Page} */
+export function topicPage(name, signal) {
+  const described = poll(signal, 5, (options) => describeTopic({ name, maxPartitions: MAX_SUMMED }, options));
+  const metrics = poll(signal, 15, (options) =>
+    readMetrics({ figures: [APPEND_RATE, 'topic.records', 'topic.bytes'], of: [name] }, options),
+  );
+  const showTabs = tabs(['topic', name], signal);
+  const charts = () =>
+    loaded(metrics, (past) =>
+      chartsOf(past, name, [
+        ['Records in', APPEND_RATE, rate],
+        ['Size', 'topic.bytes', bytes],
+      ]),
+    );
+
+  const publishIfAddressed = () => {
+    if (path()[1] !== name || path()[2] !== 'publish') return;
+    history.replaceState(null, '', href(['topic', name]));
+    openDialog(publishRecord(name));
+  };
+  addEventListener('hashchange', publishIfAddressed, { signal });
+  publishIfAddressed();
+
+  return () => html`
+    ${heading(name, {
+      parent: 'Topics',
+      actions: when(described.value, (topic) => [
+        button(publishRecord(name), 'primary'),
+        button(addPartitions(topic)),
+        button(trimTopic(topic)),
+        button(deleteTopic(name)),
+      ]),
+    })}
+    ${loaded(
+      described,
+      (topic) => html`
+      ${topicFigures(topic, metrics.value ?? NO_METRICS)}
+      ${showTabs({ Records: recordsTab, Consumers: consumersTab, Partitions: partitionsTab, Settings: () => () => when(described.value, settingsView), Charts: () => charts })}`,
+    )}`;
+}

@@ -1,0 +1,94 @@
+// Types that all modules share. The namespace Api is generated from the protobuf descriptors by .ci/lint/api-types.mjs.
+
+/** Anything that lit-html can render. */
+type Content = unknown;
+
+/** Renders the current state. It is called after every change. */
+type View = () => Content;
+
+/** Starts a page or tab for the named object. The signal ends when the user leaves it. */
+type Page = (name: string, signal: AbortSignal) => View;
+
+/** Data that is loaded repeatedly. After an error, the last value remains. */
+interface Polled<T> {
+  value?: T;
+  error?: unknown;
+  /** The value belongs to an earlier filter or position. */
+  stale: boolean;
+  refresh: () => void;
+}
+
+type Right = 'administrator' | [
+  operation: 'read' | 'write' | 'create' | 'delete' | 'alter' | 'describe' | 'alter_configs' | 'monitor',
+  kind: 'topic' | 'group' | 'queue' | 'transaction' | 'namespace' | 'cluster',
+  name?: string,
+];
+
+/** The content of a form, by field name. A checkbox is "on" or empty. */
+type Values = Record<string, string>;
+
+interface Field {
+  name: string;
+  label: string;
+  type?: 'number' | 'password' | 'datetime-local' | 'checkbox' | 'textarea' | 'file';
+  /** Makes the field a choice. Each option is a value, or a value and its label. */
+  options?: (string | string[])[];
+  value?: string;
+  placeholder?: string;
+  hint?: string;
+  required?: boolean;
+  /** Shares its line with the next field. */
+  half?: boolean;
+  rows?: number;
+  when?: (values: Values) => unknown;
+}
+
+/** A change that a user can make. */
+interface Action {
+  label: string;
+  /** The heading of the dialog, and the text of its button. Both default to the label. */
+  title?: string;
+  submit?: string;
+  rights: Right[];
+  /** Loses or repeats data, or interrupts clients. */
+  danger?: boolean;
+  /** The user must type this name. */
+  confirm?: string;
+  fields?: Field[];
+  /** Works out what the action would do, and changes nothing. Returns undefined if there is nothing to do yet. */
+  plan: (values: Values) => Plan | Promise<Plan> | undefined;
+}
+
+interface Plan {
+  effect: Content;
+  command: string;
+  /** Returns the result for the user. Closing the dialog ends the signal. */
+  run: (progress: (content: Content) => void, signal: AbortSignal) => Promise<Content>;
+  /** The result stays in the dialog until the user closes it. */
+  keepOpen?: boolean;
+  /** The page to open afterwards. */
+  next?: string[];
+}
+
+interface Column<Row> {
+  name: string;
+  /** The sort key, and the content if there is no `cell`. */
+  value?: (row: Row) => string | number | undefined;
+  cell?: (row: Row) => Content;
+  /** Class names of styles/table.css. */
+  style?: string;
+}
+
+/** What records and queue messages have in common. */
+interface StoredRecord {
+  partition: number;
+  offset: string;
+  timestampMillis: string;
+  key?: string;
+  value?: string;
+  headers: Api.RecordHeader[];
+  /** The full size of a truncated value. */
+  valueBytes?: number;
+  amqp?: Api.AmqpMessage;
+  deaths?: Api.MessageDeath[];
+}

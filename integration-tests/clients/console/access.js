@@ -1,0 +1,116 @@
+// Manages access in the console of a new secured broker, and then uses it as a user with few rights.
+//
+//   NODE_EXTRA_CA_CERTS=data/tls/ca.pem ADMIN_TOKEN_FILE=data/admin.token node access.js https://127.0.0.1:7071 /tmp/pictures
+
+import assert from 'node:assert/strict';
+import { act, buttonIn, call, fill, go, inspect, inspectAll, linkIn, logIn, onPage, row, withBrowser } from './support.js';
+
+const PASSWORD = 'correct horse battery';
+
+async function enter(page, user, hash) {
+  await page.goto('about:blank');
+  await go(page, hash);
+  await logIn(page, user, PASSWORD);
+  await buttonIn(page, 'Log out').waitFor();
+}
+
+async function grant(page) {
+  await enter(page, 'ann', '#/access');
+  await act(buttonIn(page, 'Create user'), {
+    fields: { Name: 'bob', Password: PASSWORD },
+    effect: 'Creates bob',
+    command: 'millrace user create bob',
+  });
+  await row(page, 'bob').waitFor();
+  await inspect(page, 'users');
+  await linkIn(page, 'Rules').click();
+  await act(buttonIn(page, 'Add rule'), {
+    fields: { User: 'bob', Name: 'ord*' },
+    effect: 'Adds 2 rules',
+    command: "millrace allow bob read topic 'ord*'",
+  });
+  await act(buttonIn(page, 'Add rule'), {
+    fields: { User: 'bob', Operation: { option: 'alter' }, Name: 'orders', 'Client IP address': '127.0.0.1' },
+    effect: 'Adds 1 rule',
+    command: 'millrace allow bob alter topic orders --from 127.0.0.1',
+  });
+  await row(page, '127.0.0.1').waitFor();
+  await inspect(page, 'rules');
+  await go(page, '#/access/check');
+  await fill(page, { User: 'bob', Name: 'orders' });
+  await page.keyboard.press('Enter');
+  await page.getByText('The deciding rule is allow bob read topic ord*').waitFor();
+  await inspect(page, 'check');
+}
+
+async function token(page) {
+  await linkIn(page, 'Tokens').click();
+  await act(buttonIn(page, 'Create token'), {
+    fields: { Label: 'deploy', User: 'bob' },
+    effect: '90 days',
+    command: 'millrace token create --user bob --name deploy --lifetime 90d',
+    staysOpen: true,
+  });
+  const headers = { Authorization: `Bearer ${await page.locator('dialog pre').textContent()}` };
+  await buttonIn(page, 'Close').click();
+  assert.equal((await call('Admin.ListTopics', {}, headers)).total, 1);
+  await assert.rejects(call('Admin.DeleteTopic', { name: 'orders' }, headers), /NOT_AUTHORIZED/);
+  await act(buttonIn(row(page, 'deploy'), 'Revoke'), {
+    effect: 'bob',
+    command: /^millrace token revoke \w+$/,
+    confirm: 'deploy',
+    picture: 'revoke',
+  });
+  await assert.rejects(call('Admin.ListTopics', {}, headers), /UNAUTHENTICATED/);
+  await go(page, '#/clients/refusals');
+  await row(page, 'orders').waitFor();
+  await inspect(page, 'refusals');
+  await buttonIn(page, 'Log out').click();
+  await buttonIn(page, 'Log in').waitFor();
+  await inspect(page, 'login');
+}
+
+async function fewRights(page) {
+  await enter(page, 'bob', '#/topic/orders');
+  await page.getByRole('button', { name: 'Delete', disabled: true }).click({ force: true });
+  await page.getByText('Requires the delete permission on topic orders.').waitFor();
+  await inspect(page, 'few-rights-topic');
+  // This right depends on the address of the browser.
+  await act(buttonIn(page, 'Add partitions'), { effect: 'Adds 1 partition', command: 'millrace topic alter orders --partitions 2' });
+  await go(page, '#/topics');
+  assert.equal(await linkIn(page, 'salaries').count(), 0);
+  await buttonIn(page, 'Create topic').click();
+  await fill(page, { Name: 'mine' });
+  await page.getByText('Requires the create permission on topic mine.').waitFor();
+  await inspectAll(
+    page,
+    { overview: '#/', queue: '#/queue/jobs', clients: '#/clients', brokers: '#/brokers', rules: '#/access/rules' },
+    'few-rights-',
+  );
+}
+
+async function revoke(page) {
+  await enter(page, 'ann', '#/access/rules');
+  await act(buttonIn(row(page, 'read'), 'Remove'), {
+    effect: 'Removes 2 rules',
+    command: "millrace rules remove bob read topic 'ord*'",
+    confirm: 'bob',
+  });
+  assert.equal(
+    (await call('Access.ExplainAccess', { user: 'bob', operation: 'ACCESS_READ', kind: 'ACCESS_TOPIC', name: 'orders' })).allowed,
+    false,
+  );
+  await linkIn(page, 'Users').click();
+  await act(buttonIn(row(page, 'bob'), 'Delete'), { effect: 'Deletes the user', command: 'millrace user delete bob', confirm: 'bob' });
+  assert.ok(!(await call('Access.ListUsers')).users.some(({ name }) => name === 'bob'));
+}
+
+await call('Access.CreateUser', { name: 'ann', password: PASSWORD, administrator: true });
+for (const name of ['orders', 'salaries']) await call('Admin.CreateTopic', { name, partitions: 1 });
+await call('Queue.CreateQueue', { queue: 'jobs', topic: 'salaries' });
+await call('Produce.Publish', { topic: 'salaries', records: [{}] });
+await call('Access.ChangeRules', { add: [{ subject: '*', operation: 'ACCESS_DESCRIBE', kind: 'ACCESS_QUEUE', name: 'jobs' }] });
+await withBrowser(async (browser) => {
+  await onPage(browser, 'desktop', grant, token, fewRights);
+  await onPage(browser, 'phone', revoke);
+});
