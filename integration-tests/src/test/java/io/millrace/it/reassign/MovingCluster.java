@@ -1,5 +1,9 @@
 package io.millrace.it.reassign;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multisets;
+import com.google.common.collect.Multiset;
+import java.util.Collection;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -39,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class MovingCluster implements AutoCloseable {
     static final String LOAD = "load";
+    static final boolean IS_FULL = "full".equals(System.getProperty("millrace.scale"));
+    static final NewTopic BULK = NewTopic.of("bulk", 3);
     static final Duration PATIENCE = Duration.ofMinutes(2);
 
     final TestCluster cluster;
@@ -46,7 +52,6 @@ final class MovingCluster implements AutoCloseable {
     final MillraceClient client;
     final Workload load;
 
-    /** At the full size it adds 2 MB/s. It stays in place, because each move would copy all that it has written. */
     private final Workload bulk;
 
     MovingCluster(Path directory, String... settings) {
@@ -55,12 +60,12 @@ final class MovingCluster implements AutoCloseable {
         mover = new Reassigner(cluster.broker(1));
         client = Millrace.connect(bootstrap());
         load = new Workload(bootstrap(), LOAD, new Workload.Size(1, 1, 2, 8, 50, 200));
-        bulk = new Workload(bootstrap(), "bulk", new Workload.Size(1, 0, 3, 3, size(5, 100), size(200, 20_000)));
+        bulk = bulkLoad(bootstrap());
         try {
             mover.metadata().scale().setBalancing(false);
             cluster.awaitLeadersInPlace();
             client.admin().createTopic(NewTopic.of(LOAD, 2));
-            client.admin().createTopic(NewTopic.of("bulk", 3));
+            client.admin().createTopic(BULK);
             bulk.start();
             load.start();
             load.awaitProgress(PATIENCE);
@@ -70,8 +75,13 @@ final class MovingCluster implements AutoCloseable {
         }
     }
 
+    /** At the full size it adds 2 MB/s. It stays in place, because each move would copy all that it has written. */
+    static Workload bulkLoad(String bootstrap) {
+        return new Workload(bootstrap, BULK.name(), new Workload.Size(1, 0, 3, 3, size(5, 100), size(200, 20_000)));
+    }
+
     static int size(int usual, int full) {
-        return "full".equals(System.getProperty("millrace.scale")) ? full : usual;
+        return IS_FULL ? full : usual;
     }
 
     static ConditionFactory eventually(String what) {
@@ -155,16 +165,33 @@ final class MovingCluster implements AutoCloseable {
         return IntStream.range(0, count).mapToObj(Integer::toString).toList();
     }
 
+    /** Checks that the values are the numbers below a count and some others, each once. */
+    static void assertEachOnce(Collection<String> values, int count, String... others) {
+        Multiset<String> found = HashMultiset.create(values);
+        Multiset<String> expected = HashMultiset.create(numbers(count));
+        expected.addAll(List.of(others));
+        assertThat(Multisets.difference(expected, found)).as("missing values").isEmpty();
+        assertThat(Multisets.difference(found, expected)).as("surplus values").isEmpty();
+    }
+
     /** Ends the workload, and checks its history and all replicas. */
     void verify() {
         verify(client.admin(), load, bulk);
     }
 
     static void verify(Admin admin, Workload... loads) {
+        verifyAfterFaults(admin, loads);
+        for (Workload load : loads) {
+            assertThat(load.history().sends()).allMatch(send -> send.fate() == History.Fate.ACKNOWLEDGED);
+        }
+    }
+
+    /** As {@link #verify}, but sends may have failed. */
+    static void verifyAfterFaults(Admin admin, Workload... loads) {
         for (Workload load : loads) {
             load.finish();
             assertThat(HistoryChecker.violations(load.history())).isEmpty();
-            assertThat(load.history().sends()).isNotEmpty().allMatch(send -> send.fate() == History.Fate.ACKNOWLEDGED);
+            assertThat(load.history().acknowledged()).isPositive();
         }
         List<Verification.Shard> verdicts = new ArrayList<>();
         admin.verifyReplicas(new Verification.Request("", true, 1L << 30), verdicts::add);

@@ -73,6 +73,9 @@ class ReassignedClientsIT {
             report(pauses.length + " moves of a partition and of slots: median pause " + pauses[pauses.length / 2]
                     + " ms, longest " + pauses[pauses.length - 1] + " ms; "
                     + brokers.load.history().summary());
+            if (MovingCluster.IS_FULL) {
+                assertThat(pauses[pauses.length / 2]).as("median pause in ms").isLessThan(1_000);
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.it.reassign;
 
+import static io.millrace.it.reassign.MovingCluster.assertEachOnce;
 import static io.millrace.it.reassign.MovingCluster.eventually;
 import static io.millrace.it.reassign.MovingCluster.report;
 import static io.millrace.it.reassign.MovingCluster.size;
@@ -117,13 +118,6 @@ class ReassignedQueueIT {
 
     private static QueueDescription.Partition counts(MillraceClient client) {
         return client.queues().describe(JOBS).partitions().get(0);
-    }
-
-    private static void assertEachOnce(Queue<String> delivered, int numbers, String... others) {
-        assertThat(delivered)
-                .containsExactlyInAnyOrderElementsOf(
-                        Stream.concat(MovingCluster.numbers(numbers).stream(), Stream.of(others))
-                                .toList());
     }
 
     private static void moveUnderAmqpConsumers(MovingCluster brokers) throws Exception {

@@ -1,5 +1,6 @@
 package io.millrace.it.reassign;
 
+import static io.millrace.it.reassign.MovingCluster.assertEachOnce;
 import static io.millrace.it.reassign.MovingCluster.eventually;
 import static io.millrace.it.reassign.MovingCluster.report;
 import static io.millrace.it.reassign.MovingCluster.size;
@@ -107,8 +108,7 @@ class ReassignedTransactionsIT {
                 copier.finish();
                 tool.finish();
                 groups.finish();
-                outputs.forEach(output -> assertThat(brokers.values(output))
-                        .containsExactlyInAnyOrderElementsOf(MovingCluster.numbers(written.get())));
+                outputs.forEach(output -> assertEachOnce(brokers.values(output), written.get()));
                 assertThat(initIdleIds(brokers).stream()
                                 .map(ProducerEpoch::producerId)
                                 .toList())

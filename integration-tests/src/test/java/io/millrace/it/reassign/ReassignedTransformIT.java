@@ -1,5 +1,6 @@
 package io.millrace.it.reassign;
 
+import static io.millrace.it.reassign.MovingCluster.assertEachOnce;
 import static io.millrace.it.reassign.MovingCluster.eventually;
 import static io.millrace.it.reassign.MovingCluster.report;
 import static io.millrace.it.reassign.MovingCluster.size;
@@ -72,7 +73,7 @@ class ReassignedTransformIT {
                     .until(() -> brokers.read("out").size() >= written.get());
             copier.finish();
         }
-        assertThat(brokers.values("out")).containsExactlyInAnyOrderElementsOf(MovingCluster.numbers(written.get()));
+        assertEachOnce(brokers.values("out"), written.get());
         report(moves + " moves under transform: each of " + written + " records was copied once");
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.it.reassign;
 
+import static io.millrace.it.reassign.MovingCluster.IS_FULL;
 import static io.millrace.it.reassign.MovingCluster.LOAD;
 import static io.millrace.it.reassign.MovingCluster.PATIENCE;
 import static io.millrace.it.reassign.MovingCluster.eventually;
@@ -78,13 +79,16 @@ class ReassignmentFaultsIT {
     private final ExecutorService moves = Executors.newCachedThreadPool();
     private ForkedCluster cluster;
     private Workload load;
+    private Workload bulk;
 
     @BeforeEach
     void start(@TempDir Path directory) {
         cluster = ForkedCluster.startWithDebugPorts(
                 directory, debugPorts, "--set=storage.shards=1", "--set=storage.disk-reserve=" + RESERVE_BYTES);
         load = new Workload(cluster.bootstrap(), LOAD, new Workload.Size(1, 1, 2, 8, 30, 500));
+        bulk = MovingCluster.bulkLoad(cluster.bootstrap());
         cluster.awaitHealthy();
+        cluster.createTopic(MovingCluster.BULK);
         cluster.createTopic(NewTopic.of(LOAD, 2));
         stopBalancing();
         load.start();
@@ -96,6 +100,7 @@ class ReassignmentFaultsIT {
         moves.shutdownNow();
         try {
             load.close();
+            bulk.close();
         } finally {
             cluster.close();
         }
@@ -103,24 +108,20 @@ class ReassignmentFaultsIT {
 
     @Test
     void everyReassignmentEndsAndNothingIsLost() {
-        boolean isFull = "full".equals(System.getProperty("millrace.scale"));
-        List<Step> steps = isFull ? List.of(Step.values()) : List.of(Step.LAST_PASS);
-        List<Victim> victims = isFull ? List.of(Victim.values()) : List.of(Victim.SOURCE);
+        List<Step> steps = IS_FULL ? List.of(Step.values()) : List.of(Step.LAST_PASS);
+        List<Victim> victims = IS_FULL ? List.of(Victim.values()) : List.of(Victim.SOURCE);
         if (!cluster.hasFaultyMachines()) {
             throw Prerequisites.missing("This test needs a C compiler to fill disks.");
         }
         fillAllDisksToTheirReserve();
-        if (isFull) {
+        if (IS_FULL) {
             fillTheDiskOfTheTargetsLeader();
         }
+        bulk.start();
         steps.forEach(step -> victims.forEach(victim -> kill(victim, step)));
 
         cluster.awaitWhole();
-        load.finish();
-        assertThat(HistoryChecker.violations(load.history())).isEmpty();
-        List<Verification.Shard> verdicts = new ArrayList<>();
-        cluster.admin().verifyReplicas(new Verification.Request("", true, 1L << 30), verdicts::add);
-        assertThat(verdicts).isNotEmpty().allMatch(shard -> shard.agreement() == Verification.Agreement.EQUAL);
+        MovingCluster.verifyAfterFaults(cluster.admin(), bulk, load);
         report(steps.size() * victims.size()
                 + " leaders killed during reassignments, and full disks: all ended, no fence stayed; "
                 + load.history().summary());
