@@ -5,9 +5,16 @@ import static io.millrace.it.reassign.MovingCluster.report;
 import static io.millrace.it.reassign.MovingCluster.size;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
+import io.millrace.broker.fixture.Reassigner;
+import io.millrace.broker.fixture.TestCluster;
+import io.millrace.broker.metadata.replica.ScaleEntries;
+import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.ErasureReceipt;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.OffsetOutOfRangeException;
 import io.millrace.client.Producer;
@@ -50,6 +57,53 @@ class ReassignedCleaningIT {
                     .isEqualTo(offsets(brokers, "retained", 1));
             report("compaction and retention kept the same records in a partition that moved and in one that stayed");
             brokers.verify();
+        }
+    }
+
+    /** A broker is down while the shard is removed, and so keeps its replica. */
+    @Test
+    void anErasureCoversARemovedShard(@TempDir Path directory) {
+        try (TestCluster cluster = TestCluster.start(directory, 3);
+                MillraceClient client =
+                        Millrace.connect("127.0.0.1:" + cluster.broker(1).broker.grpcPort());
+                Producer producer = client.newProducer()) {
+            Reassigner mover = new Reassigner(cluster.broker(1));
+            ScaleEntries scale = mover.metadata().scale();
+            int removed = ShardChanges.nextId(scale.setBalancing(false));
+            client.admin().createTopic(NewTopic.of("people", 1));
+            producer.send(ProducerRecord.of("people", KEY, MARKER.getBytes(UTF_8)))
+                    .join();
+            scale.addShard(removed, cluster.ids());
+            eventually("the new shard")
+                    .until(() -> mover.metadata().image().servingShards().contains(removed));
+            cluster.awaitLeadersInPlace();
+            int home = mover.shardOf("people", 0);
+            mover.move("people", 0, removed);
+            Path kept = cluster.directory(3).resolve("shards").resolve(Integer.toString(removed));
+            eventually("the copy")
+                    .until(() -> !ByteSearch.filesWith(kept, MARKER).isEmpty());
+            mover.move("people", 0, home);
+            cluster.stop(3);
+            scale.retireShard(removed);
+            scale.removeShard(removed);
+
+            if (MovingCluster.IS_FULL) { // an erasure waits 30 s for a broker that is down
+                assertThat(client.admin()
+                                .eraseKey("people", KEY, progress -> {})
+                                .replicas())
+                        .filteredOn(replica -> replica.cleanAt() == null)
+                        .extracting(ErasureReceipt.Replica::broker, ErasureReceipt.Replica::shard)
+                        .containsExactlyInAnyOrder(tuple(3, home), tuple(3, removed));
+            }
+            cluster.start(3);
+            ErasureReceipt receipt = client.admin().eraseKey("people", KEY, progress -> {});
+
+            assertThat(receipt.isComplete()).isTrue();
+            assertThat(receipt.replicas())
+                    .filteredOn(replica -> replica.shard() == removed)
+                    .hasSize(3);
+            assertThat(ByteSearch.filesWith(directory, MARKER)).isEmpty();
+            report("an erasure covered the replicas of a removed shard, also on a broker that had been down");
         }
     }
 

@@ -22,7 +22,6 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.clean.Pace;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -102,10 +101,7 @@ public record OwnErasures(OpenShards shards, Supplier<ClusterImage> image, LongS
      */
     private long erasedTo(int shardId) {
         if (ShardChanges.wasRemoved(image.get(), shardId)) {
-            return shards.ids().contains(shardId)
-                            || Files.exists(shards.paths(shardId).directory())
-                    ? -1
-                    : Long.MAX_VALUE;
+            return shards.isDeleted(shardId) ? Long.MAX_VALUE : -1;
         }
         long erased = shards.required(shardId).files().erasedTo();
         return shards.checkpoints(shardId).isEmpty() ? erased : -1;

@@ -422,6 +422,12 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    /** Returns whether any files of a shard exist, also those whose deletion has begun. */
+    boolean hasFiles(int id) {
+        Path all = root.resolve(SHARDS);
+        return Files.exists(all.resolve(Integer.toString(id))) || Files.exists(all.resolve(id + REMOVED_SUFFIX));
+    }
+
     /** As {@link #deleteShard}, and records that the broker has no replica of the shard any more. */
     void deleteReplica(int id) {
         deleteShard(id);

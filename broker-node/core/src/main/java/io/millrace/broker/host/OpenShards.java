@@ -429,6 +429,11 @@ public final class OpenShards implements AutoCloseable {
         }
     }
 
+    /** Returns whether nothing is left of a shard on this broker. */
+    public boolean isDeleted(int id) {
+        return !ids().contains(id) && !directory.hasFiles(id);
+    }
+
     /** Returns the paths that a checkpoint of another replica is copied to. */
     public ReplicaPaths paths(int id) {
         return directory.replica(id);

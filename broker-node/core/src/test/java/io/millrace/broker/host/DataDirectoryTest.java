@@ -53,6 +53,18 @@ final class DataDirectoryTest {
     }
 
     @Test
+    void aShardHasFilesUntilItsDeletionIsComplete() throws IOException {
+        try (DataDirectory directory = open(null, 1)) {
+            Path shard = Files.createDirectories(root().resolve("shards/7"));
+            assertThat(directory.hasFiles(7)).isTrue();
+            Files.move(shard, shard.resolveSibling("7.removed"));
+            assertThat(directory.hasFiles(7)).isTrue();
+            directory.deleteShard(7);
+            assertThat(directory.hasFiles(7)).isFalse();
+        }
+    }
+
+    @Test
     void refusesASecondOwnerAndNamesTheFirst() {
         try (DataDirectory directory = open(null, 1)) {
             assertThat(directory.root()).isEqualTo(root());
