@@ -12,12 +12,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -103,6 +107,7 @@ public final class KafkaWorkload implements AutoCloseable {
 
     /** A record whose acknowledgement meets a change of leader may come again, but none may be missing. */
     private void share(BooleanSupplier goesOn) {
+        shortenLocks();
         try (var consumer = new KafkaShareConsumer<>(
                 Map.of("bootstrap.servers", bootstrap, "group.id", SHARE_GROUP),
                 new ByteArrayDeserializer(),
@@ -115,6 +120,20 @@ public final class KafkaWorkload implements AutoCloseable {
                     reached.put(SHARE_GROUP, (long) seen.nextClearBit(seen.nextSetBit(0)));
                 }
             }
+        }
+    }
+
+    /** Such a record comes again only when its lock has ended. */
+    private void shortenLocks() {
+        var group = new ConfigResource(ConfigResource.Type.GROUP, SHARE_GROUP);
+        var change =
+                new AlterConfigOp(new ConfigEntry("share.record.lock.duration.ms", "2000"), AlterConfigOp.OpType.SET);
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+            admin.incrementalAlterConfigs(Map.of(group, List.of(change)))
+                    .all()
+                    .toCompletionStage()
+                    .toCompletableFuture()
+                    .join();
         }
     }
 

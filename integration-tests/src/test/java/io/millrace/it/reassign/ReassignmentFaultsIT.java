@@ -11,8 +11,6 @@ import io.millrace.client.BalanceDescription;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
-import io.millrace.client.Verification;
-import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.Breakpoint;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Workload;
@@ -21,7 +19,6 @@ import io.millrace.testing.FullStage;
 import io.millrace.testing.Prerequisites;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
@@ -84,10 +81,15 @@ class ReassignmentFaultsIT {
     @BeforeEach
     void start(@TempDir Path directory) {
         cluster = ForkedCluster.startWithDebugPorts(
-                directory, debugPorts, "--set=storage.shards=1", "--set=storage.disk-reserve=" + RESERVE_BYTES);
+                directory,
+                debugPorts,
+                "--set=storage.shards=1",
+                "--set=kafka.port=-1",
+                "--set=amqp.port=-1",
+                "--set=storage.disk-reserve=" + RESERVE_BYTES);
         load = new Workload(cluster.bootstrap(), LOAD, new Workload.Size(1, 1, 2, 8, 30, 500));
         bulk = MovingCluster.bulkLoad(cluster.bootstrap());
-        cluster.awaitHealthy();
+        cluster.awaitLeadersInPlace();
         cluster.createTopic(MovingCluster.BULK);
         cluster.createTopic(NewTopic.of(LOAD, 2));
         stopBalancing();
@@ -212,13 +214,14 @@ class ReassignmentFaultsIT {
                 .orElseThrow();
     }
 
-    /** Returns the leader of each shard, once they have stopped changing. */
+    /** Returns the present leader of each shard. The preferred ones would return only a minute after a kill. */
     private Map<Integer, Integer> leaders() {
-        cluster.awaitLeadersInPlace();
-        return cluster.awaitDescription().shards().stream()
-                .collect(Collectors.toMap(
-                        ClusterDescription.Shard::id,
-                        shard -> shard.replicas().get(0).broker()));
+        return eventually("all leaders")
+                .until(
+                        () -> cluster.awaitDescription().shards().stream()
+                                .collect(Collectors.toMap(
+                                        ClusterDescription.Shard::id, ClusterDescription.Shard::leader)),
+                        all -> Collections.min(all.values()) > 0);
     }
 
     private int shard() {
