@@ -10,6 +10,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.millrace.broker.fixture.Reassigner;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.PoisonException;
@@ -25,13 +28,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +56,43 @@ class ReassignedQueueIT {
             moveUnderNativeWorkers(brokers);
             moveUnderAmqpConsumers(brokers);
             brokers.verify();
+        }
+    }
+
+    /** The second message of key a is below the highest leased offset, but no worker has it. */
+    @Test
+    void aKeyedBacklogDoesNotWaitForTheEndOfALease(@TempDir Path directory) {
+        Map<String, CountDownLatch> held = Map.of("a1", new CountDownLatch(1), "b1", new CountDownLatch(1));
+        try (TestBroker broker = TestBroker.start(directory, "storage.shards=2");
+                MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort());
+                Producer producer = client.newProducer()) {
+            client.admin().createTopic(NewTopic.of(JOBS, 1));
+            QueueSettings settings = QueueSettings.DEFAULT.withLease(Duration.ofHours(1));
+            client.queues().create(JOBS, JOBS, true, settings);
+            for (String value : List.of("a1", "a2", "b1", "b2")) {
+                producer.send(ProducerRecord.of(JOBS, value.substring(0, 1).getBytes(UTF_8), value.getBytes(UTF_8)))
+                        .join();
+            }
+            Queue<String> delivered = new ConcurrentLinkedQueue<>();
+            client.work(JOBS).concurrency(4).handle(message -> {
+                String value = MovingCluster.text(message.value());
+                delivered.add(value);
+                held.getOrDefault(value, new CountDownLatch(0)).await();
+            });
+            eventually("two leases").until(() -> delivered.size() == 2);
+            client.queues().alter(JOBS, settings.withPaused(true));
+            Objects.requireNonNull(held.get("a1")).countDown();
+            eventually("an ack").until(() -> counts(client).acked() > 0);
+
+            new Reassigner(broker).move(JOBS, 0);
+            client.queues().alter(JOBS, settings);
+
+            eventually("the next message of the free key")
+                    .until(() -> counts(client).acked() == 2);
+            assertThat(delivered).containsExactlyInAnyOrder("a1", "a2", "b1");
+            held.values().forEach(CountDownLatch::countDown);
+            eventually("all acks").until(() -> counts(client).acked() == 4);
+            assertThat(delivered).hasSize(4);
         }
     }
 

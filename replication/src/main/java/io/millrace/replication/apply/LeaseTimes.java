@@ -10,13 +10,13 @@ import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.millrace.replication.state.queue.QueueChange.Retired;
 import io.millrace.replication.state.queue.QueueChange.Settlement;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Stores when workers last received or extended leases, which records are in their first lease, and how many orders of
@@ -26,11 +26,10 @@ import org.jspecify.annotations.Nullable;
  * thread, read by any.
  */
 public final class LeaseTimes {
-    private record Place(int number, UUID queue) {}
-
     /** The queues of a topic. */
     private static final class OfTopic {
-        private final ConcurrentMap<Place, Memory> memories = new ConcurrentHashMap<>();
+        /** By partition number and queue. */
+        private final ConcurrentMap<Integer, Map<UUID, Memory>> memories = new ConcurrentHashMap<>();
 
         /** When the fences of partitions were lifted, by number. */
         private final ConcurrentMap<Integer, Long> resumedNanos = new ConcurrentHashMap<>();
@@ -38,7 +37,11 @@ public final class LeaseTimes {
         private volatile int orders;
 
         private void release(UUID queue) {
-            memories.keySet().removeIf(place -> place.queue().equals(queue));
+            memories.values().forEach(queues -> queues.remove(queue));
+        }
+
+        private Map<UUID, Memory> of(int number) {
+            return memories.getOrDefault(number, Map.of());
         }
 
         @SuppressWarnings("NonAtomicVolatileUpdate") // there is only one writer
@@ -76,6 +79,11 @@ public final class LeaseTimes {
             if (isFirstOfAll) {
                 from = lease.first().from();
             }
+        }
+
+        synchronized void imported(FirstLeases leases) {
+            from = leases.from();
+            first.addAll(leases.offsets());
         }
 
         /** Discards all first leases: no worker holds a record. */
@@ -117,10 +125,9 @@ public final class LeaseTimes {
     }
 
     private void applied(OnQueue queue) {
-        Place place = new Place(queue.number(), queue.queue());
         QueueChange change = queue.change();
         OfTopic topic = topics.get(queue.topic());
-        Memory memory = topic == null ? null : topic.memories.get(place);
+        Memory memory = topic == null ? null : topic.of(queue.number()).get(queue.queue());
         if (change instanceof QueueChange.Detach) {
             if (topic != null) {
                 topic.release(queue.queue());
@@ -135,13 +142,13 @@ public final class LeaseTimes {
             }
         } else if (change instanceof QueueChange.Lease lease) {
             if (lease.horizon() > 0 || !lease.again().isEmpty()) {
-                Memory leased = remember(queue.topic(), place);
+                Memory leased = remember(queue.topic(), queue.number(), queue.queue());
                 leased.leased(lease);
                 leased.lastNanos = nanos.getAsLong();
             }
         } else if (change instanceof QueueChange.Settle settle) {
             boolean isKept = settle.settlements().stream().anyMatch(one -> one.kind() == Kind.EXTEND);
-            Memory settled = memory == null && isKept ? remember(queue.topic(), place) : memory;
+            Memory settled = memory == null && isKept ? remember(queue.topic(), queue.number(), queue.queue()) : memory;
             if (settled != null) {
                 settled.settled(settle.settlements());
                 settled.lastNanos = isKept ? nanos.getAsLong() : settled.lastNanos;
@@ -151,23 +158,34 @@ public final class LeaseTimes {
         }
     }
 
-    /** Counts the end of a fence as a lease of any record: workers may hold leases that another shard has granted. */
-    void resumed(List<PartitionId> partitions) {
-        long now = nanos.getAsLong();
-        partitions.stream()
-                .collect(Collectors.groupingBy(
-                        PartitionId::topic, Collectors.mapping(PartitionId::number, Collectors.toSet())))
-                .forEach((id, numbers) -> {
-                    OfTopic topic = topics.computeIfAbsent(id, any -> new OfTopic());
-                    numbers.forEach(number -> topic.resumedNanos.put(number, now));
-                    topic.memories.keySet().removeIf(place -> numbers.contains(place.number()));
-                });
+    /** Replaces the leases of a partition in transit by those that its source has granted, by queue. */
+    void imported(PartitionId partition, Map<UUID, FirstLeases> leases) {
+        topics.computeIfAbsent(partition.topic(), any -> new OfTopic()).memories.remove(partition.number());
+        leases.forEach((queue, first) ->
+                remember(partition.topic(), partition.number(), queue).imported(first));
     }
 
-    private Memory remember(UUID topic, Place place) {
+    /** Counts the end of a fence as an extension of all leases, since workers could not extend them during it. */
+    void resumed(List<PartitionId> partitions) {
+        long now = nanos.getAsLong();
+        for (PartitionId id : partitions) {
+            topics.computeIfAbsent(id.topic(), any -> new OfTopic())
+                    .resumedNanos
+                    .put(id.number(), now);
+            memories(id).values().forEach(memory -> memory.lastNanos = now);
+        }
+    }
+
+    private Map<UUID, Memory> memories(PartitionId partition) {
+        OfTopic topic = topics.get(partition.topic());
+        return topic == null ? Map.of() : topic.of(partition.number());
+    }
+
+    private Memory remember(UUID topic, int number, UUID queue) {
         return topics.computeIfAbsent(topic, any -> new OfTopic())
                 .memories
-                .computeIfAbsent(place, any -> new Memory(nanos.getAsLong()));
+                .computeIfAbsent(number, any -> new ConcurrentHashMap<>())
+                .computeIfAbsent(queue, any -> new Memory(nanos.getAsLong()));
     }
 
     /**
@@ -184,7 +202,7 @@ public final class LeaseTimes {
      * count as applied at that moment.
      */
     public long lastNanos(PartitionId partition, UUID queue) {
-        Memory memory = memory(partition, queue);
+        Memory memory = memories(partition).get(queue);
         if (memory != null) {
             return memory.lastNanos;
         }
@@ -194,12 +212,14 @@ public final class LeaseTimes {
 
     /** Returns which records are in their first lease. */
     public FirstLeases first(PartitionId partition, UUID queue) {
-        Memory memory = memory(partition, queue);
+        Memory memory = memories(partition).get(queue);
         return memory == null ? FirstLeases.UNKNOWN : memory.first();
     }
 
-    private @Nullable Memory memory(PartitionId partition, UUID queue) {
-        OfTopic topic = topics.get(partition.topic());
-        return topic == null ? null : topic.memories.get(new Place(partition.number(), queue));
+    /** Returns the first leases of those queues of a partition that this replica knows. */
+    public Map<UUID, FirstLeases> first(PartitionId partition) {
+        Map<UUID, FirstLeases> leases = new HashMap<>();
+        memories(partition).forEach((queue, memory) -> leases.put(queue, memory.first()));
+        return leases;
     }
 }

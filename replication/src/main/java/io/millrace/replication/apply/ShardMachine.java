@@ -254,6 +254,8 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
                 fence.partitions().forEach(table::remove);
                 fence.partitions().forEach(watchers::tell);
                 hasChanged = true;
+            } else if (each instanceof ReassignmentCommand.Imported imported) {
+                imported.leases().forEach(leaseTimes::imported);
             } else if (each instanceof ReassignmentEnded end && !end.resumed().isEmpty()) {
                 leaseTimes.resumed(end.resumed());
                 end.resumed().forEach(id -> tenures.resumed(id, raftIndex));

@@ -2,10 +2,13 @@ package io.millrace.replication.reassignment;
 
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.queue.FirstLeases;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** What a reassignment reads from its source shard. */
@@ -14,6 +17,9 @@ public interface ExportSource {
 
     /** Returns the current shard time. */
     long timeMicros();
+
+    /** Returns the first leases of a partition, by queue, as far as they are known. They are not in the rows. */
+    Map<UUID, FirstLeases> firstLeases(PartitionId id);
 
     /**
      * Returns the verified batches of an extent; null: it was relocated or repaired, and must be looked up again.

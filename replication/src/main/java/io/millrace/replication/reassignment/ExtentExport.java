@@ -117,7 +117,10 @@ final class ExtentExport {
             return false;
         }
         passEnd = -1;
-        fenceTerm.ifPresent(term -> log.setFinalRow(finalRow(partition, term)));
+        if (fenceTerm.isPresent()) {
+            log.setFinalRow(finalRow(partition, fenceTerm.getAsLong()));
+            source.firstLeases(id).forEach((queue, first) -> draft.addLeases(log, queue, first));
+        }
         return true;
     }
 

@@ -5,6 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.internal.v1.ImportRequest;
 import io.millrace.internal.v1.ImportStep;
 import io.millrace.replication.state.EpochStart;
+import io.millrace.replication.state.queue.FirstLeases;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
 import io.millrace.replication.state.reassignment.ReassignmentPayloads;
 import io.millrace.replication.state.row.StateRange;
@@ -13,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** An import under construction. */
@@ -20,11 +22,14 @@ final class ImportDraft {
     /** Estimated size of an item without its variable fields. */
     private static final int ITEM_BYTES = 32;
 
+    private static final int MAX_LEASE_BYTES = 1 << 20;
+
     private final ReassignmentState.Limits limits;
     private final ImportStep.Builder step;
     private final List<ByteBuffer> batches = new ArrayList<>();
     private int batchBytes;
     private long historyBytes;
+    private int leaseBytes;
     private long size;
     private int items;
 
@@ -74,6 +79,16 @@ final class ImportDraft {
         historyBytes += isHistory ? extent.length() : 0;
         size += ITEM_BYTES + extent.length();
         items++;
+    }
+
+    /** Omits leases that are too large. The target then waits for their end. */
+    void addLeases(ImportStep.Log.Builder log, UUID queue, FirstLeases first) {
+        ImportStep.Leases leases = ReassignmentPayloads.leases(queue, first);
+        if (leases.getSerializedSize() <= MAX_LEASE_BYTES - leaseBytes) {
+            log.addLeases(leases);
+            leaseBytes += leases.getSerializedSize();
+            size += leases.getSerializedSize();
+        }
     }
 
     /** @param value null: the row is deleted */

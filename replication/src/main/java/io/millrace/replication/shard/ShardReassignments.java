@@ -19,6 +19,7 @@ import io.millrace.replication.state.ShardClock;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.DropPartitions;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.queue.FirstLeases;
 import io.millrace.replication.state.reassignment.Fences;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.EndReassignment;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
@@ -37,7 +38,9 @@ import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -153,6 +156,11 @@ public final class ShardReassignments {
         }
     }
 
+    /** Returns whether this replica has applied the reassignment that a metadata version has committed. */
+    public boolean hasApplied(long metadataVersion) {
+        return metadataVersion <= read(ReassignmentRow::get).minMetadataVersion();
+    }
+
     /** Throws if the slot of a group or transactional ID is fenced. Does not block. */
     public void checkSlot(String name) {
         if (tenure(Slots.of(name)) == NOT_SERVED) {
@@ -244,6 +252,11 @@ public final class ShardReassignments {
         @Override
         public PartitionIndex.View view() {
             return shard.batches().index().view();
+        }
+
+        @Override
+        public Map<UUID, FirstLeases> firstLeases(PartitionId id) {
+            return shard.queues().leaseTimes().first(id);
         }
 
         @Override

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.ImportRequest;
 import io.millrace.internal.v1.ImportResponse;
+import io.millrace.internal.v1.ImportStep;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.TestBatches;
 import io.millrace.replication.apply.ShardMachine;
@@ -21,6 +22,8 @@ import io.millrace.replication.state.ShardCommand.CreatePartitions;
 import io.millrace.replication.state.ShardCommand.InitPosition;
 import io.millrace.replication.state.ShardCommand.NewPartition;
 import io.millrace.replication.state.codec.HeaderCodec;
+import io.millrace.replication.state.queue.FirstLeases;
+import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.EndReassignment;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.SetFence;
@@ -273,6 +276,11 @@ class ReassignmentStateTest {
         assertThat(HeaderCodec.decode(HeaderCodec.encode(header))).isEqualTo(header);
         List<String> lines = new ArrayList<>(List.of("entry " + HEX.formatHex(HeaderCodec.encode(header))));
         Stream.of(StateRange.values()).forEach(range -> lines.add("range " + range.number() + " " + range));
+        lines.add("leases "
+                + HEX.formatHex(ImportStep.Log.newBuilder()
+                        .addLeases(ReassignmentPayloads.leases(group, new FirstLeases(2, OffsetRuns.of(3, 4, 9))))
+                        .build()
+                        .toByteArray()));
         run(List.of(P0), action -> {});
         imports.forEach(one -> lines.add("import " + HEX.formatHex(one.toByteArray())));
         lines.addAll(rows(target, Family.PARTITIONS, ""));

@@ -10,6 +10,7 @@ import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.NewPartition;
+import io.millrace.replication.state.queue.FirstLeases;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.Imported;
 import io.millrace.replication.state.reassignment.ReassignmentPayloads;
@@ -24,8 +25,11 @@ import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,6 +116,7 @@ final class ImportApplier {
 
     private CommandResult copy() {
         List<FencedRow> copies = new ArrayList<>();
+        Map<PartitionId, Map<UUID, FirstLeases>> leases = new HashMap<>();
         for (ImportStep.Log log : step.getLogsList()) {
             FencedRow before = FencedRow.get(rows, log.getHandle());
             if (before == null) {
@@ -125,6 +130,9 @@ final class ImportApplier {
                 return invalid("the copy of partition " + before.partition().id() + " differs from its source");
             }
             copies.add(after);
+            if (after.isComplete()) {
+                leases.put(after.partition().id(), ReassignmentPayloads.leases(log));
+            }
         }
         copies.forEach(copy -> FencedRow.put(rows, copy));
         step.getLogsList().forEach(this::store);
@@ -135,7 +143,7 @@ final class ImportApplier {
                             row.getKey().toByteArray(),
                             row.hasValue() ? row.getValue().toByteArray() : null);
         }
-        return APPLIED;
+        return new Imported(ImportResponse.getDefaultInstance(), leases);
     }
 
     /** Returns the row after an import; null if the extents overlap, or do not add up to the source's sums. */

@@ -98,7 +98,7 @@ public final class QueueChangeCodec {
         }
     }
 
-    private static FirstLeaseRecords first(FirstLeases first) {
+    public static FirstLeaseRecords first(FirstLeases first) {
         FirstLeaseRecords.Builder out = FirstLeaseRecords.newBuilder().setFrom(first.from());
         long behind = 0;
         for (Range run : first.offsets().list()) {
@@ -108,7 +108,7 @@ public final class QueueChangeCodec {
         return out.build();
     }
 
-    private static FirstLeases first(FirstLeaseRecords in) {
+    public static FirstLeases first(FirstLeaseRecords in) {
         OffsetRuns offsets = new OffsetRuns();
         in.getOffsetsList().forEach(offset -> offsets.add(offset, offset + 1));
         long behind = 0;

@@ -6,7 +6,10 @@ import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.queue.FirstLeases;
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 
 /**
  * The commands that move partitions and slots from a source shard to a target shard. One that is out of date is refused
@@ -54,7 +57,12 @@ public sealed interface ReassignmentCommand<R extends CommandResult> extends Sha
         }
     }
 
-    record Imported(ImportResponse response) implements CommandResult {}
+    /** @param leases of each partition whose last extents this command has imported, by queue */
+    record Imported(ImportResponse response, Map<PartitionId, Map<UUID, FirstLeases>> leases) implements CommandResult {
+        public Imported(ImportResponse response) {
+            this(response, Map.of());
+        }
+    }
 
     /**
      * Stops the source from serving the {@code ReassignedSet} in the payload.

@@ -8,10 +8,14 @@ import io.millrace.internal.v1.ReassignedSet;
 import io.millrace.protocol.UnknownFields;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.queue.FirstLeases;
+import io.millrace.replication.state.queue.QueueChangeCodec;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
 import io.millrace.replication.state.row.Slots;
 import io.millrace.replication.state.row.StateRange;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.UUID;
 import java.util.zip.CRC32C;
 
@@ -53,6 +57,23 @@ public final class ReassignmentPayloads {
                 .setNumber(id.number())
                 .setReplacements(replacements)
                 .build();
+    }
+
+    public static ImportStep.Leases leases(UUID queue, FirstLeases first) {
+        return ImportStep.Leases.newBuilder()
+                .setQueueHigh(queue.getMostSignificantBits())
+                .setQueueLow(queue.getLeastSignificantBits())
+                .setFirst(QueueChangeCodec.first(first))
+                .build();
+    }
+
+    /** Returns the first leases of a partition, by queue. */
+    public static Map<UUID, FirstLeases> leases(ImportStep.Log log) {
+        Map<UUID, FirstLeases> leases = new HashMap<>();
+        for (ImportStep.Leases one : log.getLeasesList()) {
+            leases.put(new UUID(one.getQueueHigh(), one.getQueueLow()), QueueChangeCodec.first(one.getFirst()));
+        }
+        return leases;
     }
 
     public static int checksum(byte[] payload) {

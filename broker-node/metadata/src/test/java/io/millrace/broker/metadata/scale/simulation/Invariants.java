@@ -44,6 +44,7 @@ final class Invariants {
     private final Map<Long, Long> fenceTerms = new HashMap<>();
     private final Map<PartitionId, AtomicBoolean> woken = new HashMap<>();
     private final Set<List<Object>> tenures = new HashSet<>();
+    private final Map<PartitionId, FirstLeases> leasesAtFence = new HashMap<>();
     private final Set<Long> damaged = new HashSet<>();
     private int commits;
     private int cancellations;
@@ -147,6 +148,8 @@ final class Invariants {
         inTransit.put(
                 running.id(),
                 new Fenced(Contents.of(source), source.shard.stats().shardTimeMicros(), cluster.image()));
+        running.partitions()
+                .forEach(id -> leasesAtFence.put(id, source.shard.queues().firstLeases(id, RandomRequests.QUEUE)));
         for (Object unit : units(running)) {
             require(holders.remove(unit, running.source()), "the source does not have what it fences");
             require(tenure(running.source(), unit) == ShardReassignments.NOT_SERVED, "the source still serves");
@@ -188,8 +191,8 @@ final class Invariants {
         require(
                 owner.queues().lastLeaseNanos(id, RandomRequests.QUEUE)
                                 == cluster.clock(owner.id()).getAsLong()
-                        && owner.queues().firstLeases(id, RandomRequests.QUEUE).equals(FirstLeases.UNKNOWN),
-                "leased records may be delivered again");
+                        && owner.queues().firstLeases(id, RandomRequests.QUEUE).equals(leasesAtFence.get(id)),
+                "the owner does not know which records are leased");
         require(
                 Objects.requireNonNull(cluster.image().topic(id.topic()))
                         .formerShards()

@@ -32,6 +32,8 @@ import io.millrace.replication.state.ShardCommand.StoredPosition;
 import io.millrace.replication.state.ShardCommand.Subscribe;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.Subscription;
+import io.millrace.replication.state.queue.FirstLeases;
+import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.row.Slots;
 import io.millrace.replication.state.transaction.ProducerEpoch;
@@ -156,13 +158,15 @@ final class RandomRequests {
             case 8 -> command(new CreatePartitions(List.of(new NewPartition(id, 0, 0))));
             case 9 -> read(shard -> Optional.ofNullable(shard.groups().position(id, group)));
             case 10 -> read(shard -> shard.read(id, 0, 200));
-            case 11, 12 ->
-                byHandle(
-                        id,
-                        found -> new OnQueue(
-                                id, QUEUE, new QueueChange.Lease(found.stableEnd(), List.of(), List.of(), List.of())));
+            case 11, 12 -> byHandle(id, found -> new OnQueue(id, QUEUE, lease(found.stableEnd())));
             default -> command(new OnQueue(id, QUEUE, queueChange(network.random.nextInt(8))));
         };
+    }
+
+    private static QueueChange lease(long horizon) {
+        FirstLeases first =
+                horizon == 0 ? FirstLeases.UNKNOWN : new FirstLeases(horizon / 2, OffsetRuns.of(horizon - 1));
+        return new QueueChange.Lease(horizon, List.of(), List.of(), List.of(), first);
     }
 
     private QueueChange queueChange(long offset) {
