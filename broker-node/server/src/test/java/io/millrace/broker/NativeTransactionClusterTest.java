@@ -5,7 +5,14 @@ import static io.millrace.broker.fixture.TextRecords.record;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.fixture.Reassigner;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.produce.PlainRecords;
+import io.millrace.broker.transaction.TransactionWrite;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -13,10 +20,13 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.TransactionAbortedException;
 import io.millrace.client.TransactionAdmin;
 import io.millrace.client.Transactions;
+import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
@@ -28,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class NativeTransactionClusterTest {
     @Test
     void writesToAllLeadersDirectlyAndThroughAnyBroker(@TempDir Path directory) {
-        try (TestCluster cluster = TestCluster.start(directory, 3, "storage.shards=3")) {
+        try (TestCluster cluster = TestCluster.start(directory, 3)) {
             cluster.awaitLeadersInPlace();
             for (int broker : cluster.ids()) {
                 try (MillraceClient client = Millrace.connect(ClientConfig.builder()
@@ -38,6 +48,39 @@ final class NativeTransactionClusterTest {
                     write(client, "topic-" + broker);
                 }
             }
+            await("a commit that no election disturbs")
+                    .atMost(Duration.ofMinutes(2))
+                    .pollInSameThread()
+                    .ignoreExceptions()
+                    .untilAsserted(() -> commitAfterTheSlotHasMoved(cluster));
+        }
+    }
+
+    /** The content of a write is taken after the coordinator has accepted it. */
+    private static void commitAfterTheSlotHasMoved(TestCluster cluster) {
+        Partitions routes = cluster.broker(1).broker.core().partitions();
+        TestBroker former = cluster.broker(
+                routes.leader(routes.home(Caller.BROKER.qualify("moving"))).broker());
+        Core core = former.broker.core();
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + former.broker.grpcPort())) {
+            client.admin().createTopicIfAbsent(NewTopic.of("moved", 1));
+            ProducerEpoch producer = core.transactions()
+                    .init(Caller.BROKER, "moving", ProducerEpoch.NONE, 300_000)
+                    .join();
+            Supplier<TransactionWrite> content = () -> {
+                new Reassigner(former).moveSlot("moving");
+                var record = new PlainRecords.Plain(null, new byte[] {'v'}, List.of(), null, 0);
+                return new TransactionWrite(Map.of("moved", List.of(record)), "", List.of(), List.of());
+            };
+            long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+
+            ProducerEpoch next = core.nativeTransactions()
+                    .write(Caller.BROKER, "moving", producer, content, true, deadline)
+                    .join();
+
+            assertThat(next.epoch()).isGreaterThan(producer.epoch());
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(committed(client, "moved")).contains("v"));
         }
     }
 

@@ -5,8 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.core.Core;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.group.ClassicGroups;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.client.Consumer;
@@ -19,12 +24,15 @@ import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.PositionsRequest;
 import io.millrace.it.load.Meanwhile;
 import io.millrace.replication.state.ShardCommand;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +66,7 @@ class FencedRequestsIT {
                 moves.finish();
             }
             refuseOldMetadata(broker, mover);
+            readPositions(broker.broker.core(), mover);
 
             long last = mover.begin(TOPIC, 0, mover.after(mover.shardOf(TOPIC, 0)));
             client.admin().deleteTopic(TOPIC);
@@ -102,5 +111,29 @@ class FencedRequestsIT {
         long deadline = System.nanoTime() + MovingCluster.PATIENCE.toNanos();
         assertThatThrownBy(() -> commands.execute(old, new ShardCommand.DropGroup(new UUID(1, 1)), "group", deadline))
                 .hasMessageContaining("SHARD_UNAVAILABLE");
+    }
+
+    /** A replica that lacks a move may be a former leader, so only such a replica has to commit an entry. */
+    private static void readPositions(Core core, Reassigner mover) {
+        ClassicGroups groups = core.groups().classic();
+        long deadline = System.nanoTime() + MovingCluster.PATIENCE.toNanos();
+        Route route = new Route(mover.shardOf(TOPIC, 0), mover.metadata().image());
+        LongSupplier entries =
+                () -> core.partitions().shard(route.shard()).stats().appliedIndex();
+        eventually("a read without an entry").until(() -> {
+            long before = entries.getAsLong();
+            assertThat(groups.positions(Caller.BROKER, "readers", ClusterImage::servingShards, false, deadline))
+                    .hasSize(1);
+            return entries.getAsLong() == before;
+        });
+
+        long before = entries.getAsLong();
+        PositionsRequest afterAnotherMove = PositionsRequest.newBuilder()
+                .setShard(route.shard())
+                .setGroupId(IdBytes.of(new UUID(1, 1)))
+                .setArrivalVersion(route.arrivalVersion() + 1)
+                .build();
+        groups.commands().leaders().callBroker(0, PeerServiceGrpc.getPositionsMethod(), afterAnotherMove, deadline);
+        assertThat(entries.getAsLong()).isGreaterThan(before);
     }
 }

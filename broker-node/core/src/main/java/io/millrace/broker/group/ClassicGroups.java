@@ -298,16 +298,10 @@ public record ClassicGroups(
             long deadlineNanos) {
         check(caller, Operation.DESCRIBE, name);
         QualifiedName qualified = caller.qualify(name);
-        Shard home = partitions.shard(partitions.home(qualified));
+        Route home = new Route(partitions.home(qualified), partitions.image());
         boolean confirms = isStable && partitions.image().formats() >= Formats.THIRD;
-        if (confirms) {
-            Waiting.await(
-                    home.execute(new ShardCommand.ReadBarrier(), deadlineNanos),
-                    GroupName.resource(name),
-                    deadlineNanos,
-                    nanos);
-        }
-        Group group = home.groups().get(qualified.key());
+        commands.router().awaitReadable(home, confirms, deadlineNanos);
+        Group group = partitions.shard(home.shard()).groups().get(qualified.key());
         if (group == null) {
             return List.of();
         }

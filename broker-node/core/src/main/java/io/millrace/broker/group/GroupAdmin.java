@@ -260,7 +260,7 @@ public record GroupAdmin(
                                                 .isEmpty()))
                 // The cheaper reads above may come from former leaders.
                 && positions
-                        .read(known.id(), ClusterImage::servingShards, false, deadlineNanos)
+                        .read(known.id(), ClusterImage::servingShards, true, deadlineNanos)
                         .isEmpty()
                 // A native member may have joined, which owns no partition yet.
                 && Waiting.await(coordinator.view(known.id()), known.resource(), deadlineNanos, nanos) == null;

@@ -1,6 +1,7 @@
 package io.millrace.broker.group;
 
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.Route;
@@ -102,14 +103,13 @@ record GroupPositions(Router router, PositionCalls calls, Executor executor, Lon
     /**
      * Returns the positions of a group in some shards. Blocks.
      *
-     * @param isConfirmed whether the leaders confirm their leadership first
+     * @param isConfirmed whether the leaders confirm their leadership first, as they can from formats 3 on
      * @throws FaultException the fault of a leader that does not answer
      */
     List<PositionStanding> read(
             UUID group, Function<ClusterImage, Collection<Integer>> shards, boolean isConfirmed, long deadlineNanos) {
         return router.run(deadlineNanos, image -> {
-            // Once partitions have moved, a former leader may lack one, and would answer that it has no position.
-            var reads = isConfirmed || image.layout().epochFloor() > 0
+            var reads = isConfirmed && image.formats() >= Formats.THIRD
                     ? each(shards.apply(image), shard -> calls.confirmed(new Route(shard, image), group, deadlineNanos))
                     : all(image, shards.apply(image), group, deadlineNanos);
             return reads.values().stream()

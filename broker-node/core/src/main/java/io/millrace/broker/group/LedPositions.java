@@ -58,15 +58,6 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
         return sent.stream().map(Supplier::get).toList();
     }
 
-    /** Confirms that this broker leads a shard, so that its next read is up to date. Needs formats 3. */
-    void awaitBarrier(int shard, long deadlineNanos) {
-        Waiting.await(
-                partitions.shard(shard).execute(new ShardCommand.ReadBarrier(), deadlineNanos),
-                "shard/" + shard,
-                deadlineNanos,
-                nanos);
-    }
-
     private static PositionStanding standing(Shard shard, GroupStanding one) {
         PartitionStatus partition = one.partition();
         long nowMillis = TimeUnit.MICROSECONDS.toMillis(

@@ -39,16 +39,19 @@ final class PositionCalls {
     }
 
     private PositionsResponse handle(PositionsRequest request, long deadlineNanos) {
-        if (request.getBarrier()) {
-            led.awaitBarrier(request.getShard(), deadlineNanos);
-        }
-        Route route = new Route(request.getShard(), request.getMetadataVersion());
-        return encode(answer(route, IdBytes.requested(request.getGroupId()), orders(request), deadlineNanos));
+        Route route = new Route(request.getShard(), request.getMetadataVersion(), request.getArrivalVersion());
+        return encode(answer(
+                route, IdBytes.requested(request.getGroupId()), orders(request), request.getBarrier(), deadlineNanos));
     }
 
-    private List<PositionStanding> answer(Route route, UUID group, List<PositionOrder> orders, long deadlineNanos) {
+    private List<PositionStanding> answer(
+            Route route, UUID group, List<PositionOrder> orders, boolean isConfirmed, long deadlineNanos) {
         Supplier<List<PositionStanding>> answer = () -> led.answer(route.shard(), group, orders, deadlineNanos);
-        return orders.isEmpty() ? router.covering(route, shard -> answer.get()) : answer.get();
+        if (!orders.isEmpty()) {
+            return answer.get();
+        }
+        router.awaitReadable(route, isConfirmed, deadlineNanos);
+        return router.covering(route, shard -> answer.get());
     }
 
     /** Returns all positions of a group in a shard, from a leader that has confirmed its leadership. */
@@ -67,7 +70,7 @@ final class PositionCalls {
         return leaders.call(
                 route.shard(),
                 router.policy(route, deadlineNanos).withShortAttempts(),
-                () -> answer(route, group, orders, deadlineNanos),
+                () -> answer(route, group, orders, false, deadlineNanos),
                 (broker, deadline) -> decode(leaders.callBroker(
                         broker, PeerServiceGrpc.getPositionsMethod(), encode(route, group, orders), deadline)));
     }
@@ -76,6 +79,7 @@ final class PositionCalls {
         PositionsRequest.Builder request = PositionsRequest.newBuilder()
                 .setShard(route.shard())
                 .setMetadataVersion(route.metadataVersion())
+                .setArrivalVersion(route.arrivalVersion())
                 .setGroupId(IdBytes.of(group));
         for (PositionOrder order : orders) {
             request.addOrdersBuilder()

@@ -24,6 +24,7 @@ public record NativeTransactions(
         TransactionCoordinator coordinator,
         WriteResolver resolver,
         ParticipantWrites participants,
+        NativeCommits committer,
         CoordinatorThread thread) {
     /** Long enough for an election. */
     private static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -51,7 +52,7 @@ public record NativeTransactions(
         return CompletableFuture.completedFuture(write)
                 .thenCompose(content -> store(caller, id, producer, content.get(), retries, isSent))
                 .thenCompose(stored -> commits
-                        ? decide(caller, id, producer, true, retries).thenApply(Ended::next)
+                        ? committer.commit(caller.qualify(id), producer, retries)
                         : CompletableFuture.completedFuture(producer))
                 .exceptionallyCompose(failure -> {
                     Fault cause = Waiting.faultOf(failure, "");

@@ -76,9 +76,10 @@ public final class ParticipantWrites {
                         retries));
             }
         });
-        AppendInTransactionRequest.Builder header =
-                AppendInTransactionRequest.newBuilder().setId(tag.id()).setNumber(tag.number());
-        header.getProducerBuilder().setProducerId(producer.producerId()).setEpoch(producer.epoch());
+        AppendInTransactionRequest.Builder header = AppendInTransactionRequest.newBuilder()
+                .setId(tag.id())
+                .setNumber(tag.number())
+                .setProducer(NativeCommits.wire(producer));
         Map<PartitionId, Deque<ByteBuffer>> unsent = new HashMap<>();
         write.batches().forEach((id, batches) -> unsent.put(id, new ArrayDeque<>(batches)));
         parts.add(retries.run(
@@ -169,8 +170,7 @@ public final class ParticipantWrites {
 
     private AppendInTransactionResponse appendHere(AppendInTransactionRequest request, long deadlineNanos) {
         TransactionTag tag = new TransactionTag(request.getId(), request.getNumber());
-        ProducerEpoch producer = new ProducerEpoch(request.getProducer().getProducerId(), (short)
-                request.getProducer().getEpoch());
+        ProducerEpoch producer = NativeCommits.producer(request.getProducer());
         List<CompletableFuture<Appended>> sent = request.getBatchesList().stream()
                 .map(batch -> CompletableFuture.completedFuture(batch)
                         .thenCompose(one -> appends.appendInTransaction(received(one), tag, producer, deadlineNanos)))

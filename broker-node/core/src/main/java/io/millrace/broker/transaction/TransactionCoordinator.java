@@ -187,13 +187,15 @@ public final class TransactionCoordinator {
      */
     public CompletableFuture<ProducerEpoch> end(
             Caller caller, String id, ProducerEpoch producer, boolean commits, boolean bumpsEpoch, long number) {
-        return checked(caller, id, name -> {
-            Shard home = home(name);
-            return calls.bumping(
-                            home, spare -> new PrepareEnd(name.key(), producer, commits, bumpsEpoch, number, spare))
-                    .thenCompose(
-                            decided -> completion.complete(home, decided).thenApply(isApplied -> decided.current()));
-        });
+        return checked(caller, id, name -> end(name, producer, commits, bumpsEpoch, number));
+    }
+
+    /** As the other method, for a caller whose rights were checked. Throws unless this broker leads the home shard. */
+    CompletableFuture<ProducerEpoch> end(
+            QualifiedName name, ProducerEpoch producer, boolean commits, boolean bumpsEpoch, long number) {
+        Shard home = home(name);
+        return calls.bumping(home, spare -> new PrepareEnd(name.key(), producer, commits, bumpsEpoch, number, spare))
+                .thenCompose(decided -> completion.complete(home, decided).thenApply(isApplied -> decided.current()));
     }
 
     /** Aborts the open transaction of an ID for an operator. This broker must lead the ID's home shard. Reads the disk. */

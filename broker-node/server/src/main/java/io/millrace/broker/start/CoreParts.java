@@ -50,6 +50,7 @@ import io.millrace.broker.reassign.Imports;
 import io.millrace.broker.reassign.ReassignmentStats;
 import io.millrace.broker.reassign.Reassignments;
 import io.millrace.broker.share.ShareQueues;
+import io.millrace.broker.transaction.NativeCommits;
 import io.millrace.broker.transaction.NativeTransactions;
 import io.millrace.broker.transaction.ParticipantWrites;
 import io.millrace.broker.transaction.ShardCalls;
@@ -271,7 +272,11 @@ public record CoreParts(
                 partitions, calls, thread, host.config().limits(), stats);
         coordinator.start(shards, sweeper);
         return new NativeTransactions(
-                coordinator, resolver, new ParticipantWrites(partitions, appends, calls, commands.leaders()), thread);
+                coordinator,
+                resolver,
+                new ParticipantWrites(partitions, appends, calls, commands.leaders()),
+                new NativeCommits(coordinator, partitions, calls, commands.leaders(), host.nanos()),
+                thread);
     }
 
     /** Advances the shard time after a period in which no broker ran. */

@@ -6,6 +6,7 @@ import com.google.common.primitives.Ints;
 import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param nextShard shard ids below it were used; 0: no shard was added or removed yet
  * @param replication the number of replicas that each shard is to have; 0: as when the cluster was formed
  * @param epochFloor added to the epoch bases of new partitions, whose topic may have the name of one that was moved
+ * @param arrivals by shard, the metadata version that last moved partitions or slots to it
  * @param reassignments by id; a shard takes part in at most one
  * @param cancellations the most recent ones, oldest first
  */
@@ -25,14 +27,16 @@ public record Layout(
         int replication,
         boolean isBalancing,
         int epochFloor,
+        Map<Integer, Long> arrivals,
         SortedMap<Long, Reassignment> reassignments,
         List<Cancellation> cancellations) {
-    public static final Layout INITIAL = new Layout(0, 0, true, 0, new TreeMap<>(), List.of());
+    public static final Layout INITIAL = new Layout(0, 0, true, 0, Map.of(), new TreeMap<>(), List.of());
 
     private static final int MAX_CANCELLATIONS = 8;
     private static final int MAX_CAUSE_LENGTH = 300;
 
     public Layout {
+        arrivals = ImmutableSortedMap.copyOf(arrivals);
         reassignments = ImmutableSortedMap.copyOfSorted(reassignments);
         cancellations = List.copyOf(cancellations);
     }
@@ -64,15 +68,15 @@ public record Layout(
     }
 
     public Layout withNextShard(int next) {
-        return new Layout(next, replication, isBalancing, epochFloor, reassignments, cancellations);
+        return new Layout(next, replication, isBalancing, epochFloor, arrivals, reassignments, cancellations);
     }
 
     public Layout withReplication(int next) {
-        return new Layout(nextShard, next, isBalancing, epochFloor, reassignments, cancellations);
+        return new Layout(nextShard, next, isBalancing, epochFloor, arrivals, reassignments, cancellations);
     }
 
     public Layout withBalancing(boolean next) {
-        return new Layout(nextShard, replication, next, epochFloor, reassignments, cancellations);
+        return new Layout(nextShard, replication, next, epochFloor, arrivals, reassignments, cancellations);
     }
 
     /** Raises the epoch floor. It never falls. */
@@ -82,20 +86,33 @@ public record Layout(
                 replication,
                 isBalancing,
                 Ints.saturatedCast(Math.max(epochFloor, next)),
+                arrivals,
                 reassignments,
                 cancellations);
+    }
+
+    public Layout withArrival(int shard, long version) {
+        Map<Integer, Long> next = new TreeMap<>(arrivals);
+        next.put(shard, version);
+        return new Layout(nextShard, replication, isBalancing, epochFloor, next, reassignments, cancellations);
+    }
+
+    public Layout withoutArrival(int shard) {
+        Map<Integer, Long> next = new TreeMap<>(arrivals);
+        next.remove(shard);
+        return new Layout(nextShard, replication, isBalancing, epochFloor, next, reassignments, cancellations);
     }
 
     public Layout with(Reassignment reassignment) {
         SortedMap<Long, Reassignment> next = new TreeMap<>(reassignments);
         next.put(reassignment.id(), reassignment);
-        return new Layout(nextShard, replication, isBalancing, epochFloor, next, cancellations);
+        return new Layout(nextShard, replication, isBalancing, epochFloor, arrivals, next, cancellations);
     }
 
     public Layout without(long reassignment) {
         SortedMap<Long, Reassignment> next = new TreeMap<>(reassignments);
         next.remove(reassignment);
-        return new Layout(nextShard, replication, isBalancing, epochFloor, next, cancellations);
+        return new Layout(nextShard, replication, isBalancing, epochFloor, arrivals, next, cancellations);
     }
 
     /** Cancels the open reassignments that match, in this metadata version. */
@@ -110,6 +127,6 @@ public record Layout(
             }
         }
         List<Cancellation> recent = all.subList(Math.max(0, all.size() - MAX_CANCELLATIONS), all.size());
-        return new Layout(nextShard, replication, isBalancing, epochFloor, next, recent);
+        return new Layout(nextShard, replication, isBalancing, epochFloor, arrivals, next, recent);
     }
 }

@@ -30,7 +30,8 @@ public final class LayoutCodec {
                 .setNextShard(layout.nextShard())
                 .setReplication(layout.replication())
                 .setBalancingOff(!layout.isBalancing())
-                .setEpochFloor(layout.epochFloor());
+                .setEpochFloor(layout.epochFloor())
+                .putAllArrivals(layout.arrivals());
         for (Layout.Cancellation one : layout.cancellations()) {
             row.addCancellations(LayoutRow.Cancellation.newBuilder()
                     .setId(one.id())
@@ -82,6 +83,7 @@ public final class LayoutCodec {
                 row.getReplication(),
                 !row.getBalancingOff(),
                 row.getEpochFloor(),
+                row.getArrivalsMap(),
                 reassignments,
                 row.getCancellationsList().stream()
                         .map(one ->

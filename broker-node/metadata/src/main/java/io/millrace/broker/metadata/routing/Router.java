@@ -12,6 +12,7 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -130,5 +131,22 @@ public record Router(Partitions partitions, LeaderClient leaders, LongSupplier n
         T result = request.apply(led);
         led.reassignments().checkRouting(version); // a reassignment may have ended meanwhile
         return result;
+    }
+
+    /**
+     * Precedes a read in a shard that this broker leads. A former leader may lack what has moved to its shard, and would
+     * answer that it does not exist. So a replica that lacks the last move must commit a barrier first. Blocks.
+     *
+     * @param isConfirmed whether a former leader must not answer at all. Needs formats 3
+     */
+    public void awaitReadable(Route route, boolean isConfirmed, long deadlineNanos) {
+        Shard led = partitions.shard(route.shard());
+        if (isConfirmed || !led.reassignments().hasApplied(route.arrivalVersion())) {
+            Waiting.await(
+                    led.execute(new ShardCommand.ReadBarrier(), deadlineNanos),
+                    "shard/" + led.id(),
+                    deadlineNanos,
+                    nanos);
+        }
     }
 }

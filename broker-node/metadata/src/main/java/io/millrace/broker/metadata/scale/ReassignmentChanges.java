@@ -164,6 +164,7 @@ public final class ReassignmentChanges {
         open.slots().forEach(slot -> slots.set(slot, open.target()));
         Layout layout = image.layout()
                 .with(open.decided(Reassignment.Outcome.COMMITTED, image.version() + 1))
+                .withArrival(open.target(), image.version() + 1)
                 .withEpochFloor(highestBase);
         return Outcome.changed(image.next()
                 .topics(topics)

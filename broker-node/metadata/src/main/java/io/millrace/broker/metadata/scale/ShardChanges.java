@@ -92,6 +92,7 @@ public final class ShardChanges {
         // The epoch bases of new partitions no longer count the terms of this shard.
         Layout layout = image.layout()
                 .withNextShard(nextId(image))
+                .withoutArrival(id)
                 .withEpochFloor(image.layout().epochFloor() + ReassignmentChanges.EPOCH_GAP);
         return Outcome.changed(image.next().shards(shards).layout(layout).build());
     }

@@ -143,6 +143,7 @@ final class LayoutChangesTest {
         assertThat(topic(orders).formerShards()).containsOnly(1, 2);
         assertThat(image.slots().subList(4, 7)).containsExactly(1, 2, 1);
         assertThat(image.layout().epochFloor()).isEqualTo(32_775);
+        assertThat(image.layout().arrivals()).isEqualTo(Map.of(2, image.version()));
         end(id);
     }
 

@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.metadata.scale.ReassignmentChanges;
 import io.millrace.testing.Seeds;
 import java.util.Arrays;
 import java.util.Map;
@@ -55,5 +56,17 @@ class EpochBasesTest {
                 .isEmpty();
         assertThat(EpochBases.of(changed(formed(SHARDS).raiseFormats(Formats.THIRD)), shard -> 1))
                 .isEmpty();
+    }
+
+    @Test
+    void aNewPartitionCanMoveHoweverManyOthersHaveMoved() {
+        ClusterImage image = changed(formed(SHARDS).raiseFormats(Formats.THIRD));
+        ClusterImage worn = image.next()
+                .layout(image.layout().withEpochFloor(Long.MAX_VALUE))
+                .build();
+
+        assertThat(EpochBases.of(worn, shard -> 9).values())
+                .hasSize(SHARDS)
+                .allMatch(base -> base > 0 && (Integer.MAX_VALUE - base) / ReassignmentChanges.EPOCH_GAP > 32_000);
     }
 }
