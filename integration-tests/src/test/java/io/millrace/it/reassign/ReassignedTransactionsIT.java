@@ -98,7 +98,7 @@ class ReassignedTransactionsIT {
                 for (String output : outputs) {
                     eventually("all of " + output)
                             .atMost(Duration.ofMinutes(10))
-                            .pollInterval(Duration.ofMillis(300))
+                            .pollInterval(Duration.ofMillis(size(300, 5_000)))
                             .failFast(() -> {
                                 copier.check();
                                 tool.check();
