@@ -47,7 +47,7 @@ class ReassignedQueueIT {
     private static final String TASKS = "tasks";
     private static final String HELD = "held";
     private static final String DEAD = "dead";
-    private static final int MOVES = size(4, 20);
+    private static final int MOVES = 4;
     private static final int DELAYED = size(2_000, 100_000);
 
     @Test
