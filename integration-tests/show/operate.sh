@@ -20,7 +20,7 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
-[[ "$ONLY" =~ ^(,([1-6],)+)?$ ]] || { echo "--only takes points from 1 to 6, such as 1,2." >&2; exit 2; }
+[[ "$ONLY" =~ ^(,(([1-9]|10),)+)?$ ]] || { echo "--only takes points from 1 to 10, such as 1,2." >&2; exit 2; }
 [[ "$DURATION" =~ ^[1-9][0-9]*$ ]] || { echo "--seconds takes a positive number." >&2; exit 2; }
 
 . integration-tests/show/common.sh
@@ -30,9 +30,10 @@ maven() { # TESTS MAVEN-OPTION...
   local class="${1%#*}" log="$OUT/$1.log" status
   ./mvnw -B -am -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false "${@:2}" > "$log" 2>&1
   status=$?
-  sed -nE 's/^(operate): /  /p' "$log"
+  sed -nE -e 's/^operate: /  /p' -e 's/^(console task:|console with|search:|test kit start:) /  &/p' "$log"
   [ $status = 0 ] && grep -qE "Tests run: [1-9].*Skipped: 0.*\.$class" "$log"
 }
+unit() { maven "$2" -pl "$1" test -Dtest="$2" "${@:3}"; }
 brokers() { maven "$1" -pl integration-tests verify -Dtest=NoUnitTests -Dit.test="$1" "${@:2}"; }
 quotas() { brokers "$@" -Dmillrace.quota-seconds="$DURATION"; }
 point() { # NUMBER TITLE
@@ -64,6 +65,22 @@ fi
 if point 6 "The throughput without any quota"; then
   earlier="$(.ci/released deploy "$BASELINE")" && quotas QuotaOverheadIT -Dmillrace.other-lib="$earlier/deploy/target/lib"
   verdict $? "bench produce loses less than 2 %"
+fi
+if point 7 "Five tasks in the console, on a desktop and on a phone"; then
+  brokers ConsoleIT#actsOnKafkaAndAmqpClients
+  verdict $? "each takes at most five clicks, and a Kafka or AMQP client sees its effect"
+fi
+if point 8 "The console with 10,000 topics"; then
+  brokers ConsoleIT#measuresPagesWithManyTopics -Dmillrace.topics=10000
+  verdict $? "each page is usable within 2 s"
+fi
+if point 9 "A search for one key among 10 million records, beside a plain replay"; then
+  unit broker-node/server SearchSpeedTest -Dmillrace.search-records=10000000
+  verdict $? "the key is found"
+fi
+if point 10 "The start of the test kit"; then
+  unit test-kit OtherProtocolsTest#startsAndServesBothProtocols
+  verdict $? "it serves Kafka and AMQP clients"
 fi
 
 if [ "$FAILED" != 0 ]; then

@@ -168,7 +168,7 @@ final class QuotasIT {
         try (MillraceClient client = tenant.connect(0, true);
                 Producer producer = client.newProducer();
                 var kafka = tenant.kafkaProducer();
-                Connection amqp = tenant.amqp(1);
+                Connection amqp = tenant.amqp(0);
                 Connection other = tenants.create("other", 1).amqp(1)) {
             Traffic.send(kafka, 0).get();
             tenant.limit(Entity.NAMESPACE, Kind.STORED_BYTES, 50_000);

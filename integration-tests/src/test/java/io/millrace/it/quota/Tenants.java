@@ -60,6 +60,7 @@ final class Tenants implements AutoCloseable {
         first.load(new StringReader(Files.readString(firstData.resolve("admin.token"))));
         String token;
         try (MillraceClient local = connect(first.getProperty("token"), 0, true)) {
+            await().atMost(DEADLINE).ignoreExceptions().until(local.access()::users, List::isEmpty);
             var unused = local.access().createUser("admin", null, List.of(), true);
             token = local.access().createToken("admin", "", Duration.ofDays(1)).token();
         }
