@@ -27,6 +27,7 @@ import io.millrace.v1.ErrorCode;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.InitTransactionsRequest;
+import io.millrace.v1.ListQuotasRequest;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.MoveTopicRequest;
 import io.millrace.v1.NamespaceServiceGrpc;
@@ -184,6 +185,7 @@ final class RightsTest {
                         DescribeTopicRequest.getDescriptor(),
                         FetchRequest.getDescriptor(),
                         MoveTopicRequest.getDescriptor(),
+                        ListQuotasRequest.getDescriptor(),
                         ClaimRequest.getDescriptor(),
                         CreateNamespaceRequest.getDescriptor(),
                         InitTransactionsRequest.getDescriptor(),

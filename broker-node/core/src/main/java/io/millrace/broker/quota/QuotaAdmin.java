@@ -6,7 +6,6 @@ import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.QuotaChanges;
 import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.quota.QuotaKind;
@@ -51,7 +50,7 @@ public record QuotaAdmin(MetadataShard metadata, QuotaManager quotas) {
         if (!validateOnly && !changes.isEmpty()) {
             change.with(detail.toString()).run(() -> metadata.changeQuotas(changes));
             LOG.info("Changed the quotas of {} {}: {}", entity.type().word(), entity.name(), detail);
-        } else if (QuotaChanges.change(metadata.image(), changes) instanceof ClusterImage.Outcome.Refused refused) {
+        } else if (metadata.image().changeQuotas(changes) instanceof ClusterImage.Outcome.Refused refused) {
             throw refused.fault().asException();
         }
     }

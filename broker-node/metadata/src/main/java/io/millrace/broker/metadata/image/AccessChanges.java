@@ -108,7 +108,7 @@ public final class AccessChanges {
         NavigableSet<Rule> rules = new TreeSet<>(next.storedRules());
         rules.addAll(access.denials(known));
         return changedRules(
-                QuotaChanges.without(image, QuotaEntity.ofUser(name)),
+                image.withoutQuotas(QuotaEntity.ofUser(name)),
                 deleted == null ? next : next.withDeleted(deleted),
                 rules);
     }

@@ -5,6 +5,8 @@ import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.quota.QuotaEntity;
+import io.millrace.broker.metadata.quota.QuotaKey;
+import io.millrace.broker.metadata.quota.QuotaRules;
 import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
@@ -14,6 +16,7 @@ import io.millrace.replication.state.row.Slots;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -232,6 +235,24 @@ public record ClusterImage(
         return newer <= formats
                 ? new Outcome.Unchanged()
                 : Outcome.changed(next().formats(newer).build());
+    }
+
+    /** Sets limits, and removes those with an empty value: all or none. Idempotent. */
+    public Outcome changeQuotas(Map<QuotaKey, OptionalLong> changes) {
+        Formats.require(Formats.THIRD, this, "A quota");
+        Fault fault = QuotaRules.changeFault(quotas, changes, namespaces::contains);
+        if (fault != null) {
+            return new Outcome.Refused(fault);
+        }
+        QuotaSet changed = quotas.with(changes);
+        return changed.equals(quotas)
+                ? new Outcome.Unchanged()
+                : Outcome.changed(next().quotas(changed).build());
+    }
+
+    /** Returns the same version without the quotas of a namespace or user that is being deleted. */
+    ClusterImage withoutQuotas(QuotaEntity entity) {
+        return next().version(version).quotas(quotas.without(entity::equals)).build();
     }
 
     /** Assigns a block of producer ids. */

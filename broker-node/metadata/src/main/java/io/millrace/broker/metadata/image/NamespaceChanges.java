@@ -64,7 +64,7 @@ public final class NamespaceChanges {
                     namespace,
                     "The namespace has " + users + " user(s). Delete them, or move them to another namespace.");
         }
-        return Outcome.changed(QuotaChanges.without(image, QuotaEntity.of(namespace))
+        return Outcome.changed(image.withoutQuotas(QuotaEntity.of(namespace))
                 .withAccess(image.access().withoutRules(namespace))
                 .withNamespaces(image.namespaces().without(namespace)));
     }

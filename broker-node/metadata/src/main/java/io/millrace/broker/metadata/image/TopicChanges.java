@@ -4,6 +4,7 @@ import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.layout.Affinity;
 import io.millrace.broker.metadata.layout.Layout;
+import io.millrace.broker.metadata.quota.QuotaRules;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -92,7 +93,11 @@ public final class TopicChanges {
                     "Invalid replication factor " + wanted.replication() + ": the shards of this cluster have "
                             + image.replication() + " replica(s).");
         }
-        Fault overQuota = QuotaChanges.partitionsFault(image, wanted.namespace(), wanted.partitions());
+        Fault overQuota = QuotaRules.partitionsFault(
+                image.quotas(),
+                wanted.namespace(),
+                image.topics().partitionsOf(wanted.namespace()),
+                wanted.partitions());
         if (overQuota != null) {
             return new Outcome.Refused(overQuota);
         }
@@ -292,7 +297,8 @@ public final class TopicChanges {
         if (reason != null) {
             return Outcome.refused(ErrorCode.INVALID_REQUEST, topic.resource(), reason);
         }
-        Fault overQuota = QuotaChanges.partitionsFault(image, topic.namespace(), count - before);
+        Fault overQuota = QuotaRules.partitionsFault(
+                image.quotas(), topic.namespace(), image.topics().partitionsOf(topic.namespace()), count - before);
         if (overQuota != null) {
             return new Outcome.Refused(overQuota);
         }

@@ -10,9 +10,9 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.NamespaceChanges;
 import io.millrace.broker.metadata.image.QueueChanges;
-import io.millrace.broker.metadata.image.QuotaChanges;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.quota.QuotaCodec;
 import io.millrace.broker.metadata.scale.BalanceChanges;
 import io.millrace.broker.metadata.scale.Colocation;
 import io.millrace.broker.metadata.scale.ReassignmentChanges;
@@ -255,8 +255,7 @@ final class EntryDecision {
                         IdBytes.id(entry.getDropQueue().getQueueId()));
             case LAYOUT -> changeLayout(image, entry.getLayout());
             case CHANGE_QUOTAS ->
-                QuotaChanges.change(
-                        image, QuotaCodec.changes(entry.getChangeQuotas().getChangesList()));
+                image.changeQuotas(QuotaCodec.changes(entry.getChangeQuotas().getChangesList()));
             case LIST -> throw new IllegalArgumentException("command lists cannot be nested");
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };

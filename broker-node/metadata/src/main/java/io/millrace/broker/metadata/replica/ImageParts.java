@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.quota.QuotaCodec;
 import io.millrace.internal.v1.AccessRows;
 import io.millrace.internal.v1.BrokerRow;
 import io.millrace.internal.v1.ExchangeRows;

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.quota.QuotaCodec;
 import io.millrace.internal.v1.BrokerRow;
 import io.millrace.internal.v1.ClusterRow;
 import io.millrace.internal.v1.LayoutRow;
@@ -81,7 +82,7 @@ public final class MetadataRows {
                     AccessStore.read(rows),
                     ExchangeStore.read(rows),
                     LayoutCodec.layout(row.getLayout(), reassignments),
-                    QuotaCodec.read(rows));
+                    QuotaCodec.read(values(rows, QuotaCodec.ROW)));
         } catch (InvalidProtocolBufferException e) {
             throw MetadataCodec.damaged("a row", e);
         }

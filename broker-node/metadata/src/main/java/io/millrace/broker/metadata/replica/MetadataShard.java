@@ -4,6 +4,7 @@ import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.quota.QuotaCodec;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.common.Faults;

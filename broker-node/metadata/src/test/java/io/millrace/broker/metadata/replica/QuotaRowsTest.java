@@ -12,6 +12,7 @@ import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.NamespaceChanges;
 import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.metadata.quota.QuotaCodec;
 import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.quota.QuotaKind;

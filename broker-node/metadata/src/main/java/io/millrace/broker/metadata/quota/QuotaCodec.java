@@ -1,11 +1,7 @@
-package io.millrace.broker.metadata.replica;
+package io.millrace.broker.metadata.quota;
 
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.millrace.broker.metadata.quota.QuotaEntity;
-import io.millrace.broker.metadata.quota.QuotaKey;
-import io.millrace.broker.metadata.quota.QuotaKind;
-import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.internal.v1.ChangeQuotas;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.QuotaRow;
@@ -19,7 +15,8 @@ import java.util.OptionalLong;
 
 /** Converts quotas to and from the messages of {@code millrace/internal/v1/quota.proto}, and stores them as rows. Pure. */
 public final class QuotaCodec {
-    private static final char ROW = 'q';
+    /** The first byte of the keys of the rows. */
+    public static final char ROW = 'q';
 
     private QuotaCodec() {}
 
@@ -37,7 +34,7 @@ public final class QuotaCodec {
                 .key(QuotaKind.valueOf(key.getKind().name()));
     }
 
-    static List<QuotaRow> rows(Map<QuotaKey, OptionalLong> changes) {
+    public static List<QuotaRow> rows(Map<QuotaKey, OptionalLong> changes) {
         return changes.entrySet().stream()
                 .sorted(Map.Entry.comparingByKey(QuotaKey.ORDER))
                 .map(change -> {
@@ -48,27 +45,27 @@ public final class QuotaCodec {
                 .toList();
     }
 
-    static Map<QuotaKey, OptionalLong> changes(List<QuotaRow> rows) {
+    public static Map<QuotaKey, OptionalLong> changes(List<QuotaRow> rows) {
         Map<QuotaKey, OptionalLong> changes = new LinkedHashMap<>();
         rows.forEach(row -> changes.put(
                 decode(row.getKey()), row.hasLimit() ? OptionalLong.of(row.getLimit()) : OptionalLong.empty()));
         return changes;
     }
 
-    static MetadataEntry.Builder entry(Map<QuotaKey, OptionalLong> changes) {
+    public static MetadataEntry.Builder entry(Map<QuotaKey, OptionalLong> changes) {
         return MetadataEntry.newBuilder()
                 .setChangeQuotas(ChangeQuotas.newBuilder().addAllChanges(rows(changes)));
     }
 
-    static QuotaSet read(Rows rows) throws InvalidProtocolBufferException {
+    public static QuotaSet read(List<byte[]> values) throws InvalidProtocolBufferException {
         List<QuotaRow> all = new ArrayList<>();
-        for (byte[] value : MetadataRows.values(rows, ROW)) {
+        for (byte[] value : values) {
             all.add(QuotaRow.parseFrom(value));
         }
         return QuotaSet.EMPTY.with(changes(all));
     }
 
-    static void write(Rows rows, QuotaSet before, QuotaSet after) {
+    public static void write(Rows rows, QuotaSet before, QuotaSet after) {
         for (QuotaRow row : rows(after.changesSince(before))) {
             byte[] key = Bytes.concat(new byte[] {ROW}, row.getKey().toByteArray());
             if (row.hasLimit()) {

@@ -1,45 +1,36 @@
-package io.millrace.broker.metadata.image;
+package io.millrace.broker.metadata.quota;
 
 import io.millrace.broker.access.User;
-import io.millrace.broker.metadata.image.ClusterImage.Outcome;
-import io.millrace.broker.metadata.quota.QuotaEntity;
-import io.millrace.broker.metadata.quota.QuotaKey;
-import io.millrace.broker.metadata.quota.QuotaKind;
-import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Changes the quotas of a {@link ClusterImage}, and enforces that of partitions. Pure; the rules are part of the storage format. */
-public final class QuotaChanges {
+/** Validates changes of quotas, and enforces that of partitions. Pure; the rules are part of the storage format. */
+public final class QuotaRules {
     private static final int MAX_QUOTAS = 50_000;
 
-    private QuotaChanges() {}
+    private QuotaRules() {}
 
-    /** Sets and removes limits, all or none. Idempotent. */
-    public static Outcome change(ClusterImage image, Map<QuotaKey, OptionalLong> changes) {
-        Formats.require(Formats.THIRD, image, "A quota");
+    /** Returns why a change is refused; null: it is valid. */
+    public static @Nullable Fault changeFault(
+            QuotaSet quotas, Map<QuotaKey, OptionalLong> changes, Predicate<Namespace> exists) {
         for (Map.Entry<QuotaKey, OptionalLong> change : changes.entrySet()) {
-            Fault fault = fault(image, change.getKey(), change.getValue());
+            Fault fault = fault(exists, change.getKey(), change.getValue());
             if (fault != null) {
-                return new Outcome.Refused(fault);
+                return fault;
             }
         }
-        QuotaSet next = image.quotas().with(changes);
-        if (next.limits().size() > MAX_QUOTAS) {
-            return new Outcome.Refused(invalid(
-                    "A cluster can have at most " + MAX_QUOTAS + " quotas. Use the default, '*', for equal ones."));
-        }
-        return next.equals(image.quotas())
-                ? new Outcome.Unchanged()
-                : Outcome.changed(image.next().quotas(next).build());
+        return quotas.with(changes).limits().size() > MAX_QUOTAS
+                ? invalid("A cluster can have at most " + MAX_QUOTAS + " quotas. Use the default, '*', for equal ones.")
+                : null;
     }
 
-    private static @Nullable Fault fault(ClusterImage image, QuotaKey key, OptionalLong limit) {
+    private static @Nullable Fault fault(Predicate<Namespace> exists, QuotaKey key, OptionalLong limit) {
         QuotaEntity entity = key.entity();
         long least = key.kind().isRate() ? 1 : 0;
         if (limit.orElse(least) < least) {
@@ -48,7 +39,7 @@ public final class QuotaChanges {
         }
         if (entity.type() == QuotaEntity.Type.NAMESPACE) {
             Namespace namespace = new Namespace(entity.name());
-            return entity.isDefault() || image.namespaces().contains(namespace)
+            return entity.isDefault() || exists.test(namespace)
                     ? null
                     : Objects.requireNonNullElseGet(namespace.nameFault(), namespace::unknown);
         }
@@ -66,19 +57,10 @@ public final class QuotaChanges {
         return Fault.of(ErrorCode.INVALID_REQUEST, "quota", message);
     }
 
-    /** Returns the same version without the quotas of a namespace or user that is being deleted. */
-    static ClusterImage without(ClusterImage image, QuotaEntity entity) {
-        return image.next()
-                .version(image.version())
-                .quotas(image.quotas().without(entity::equals))
-                .build();
-    }
-
     /** Returns why a namespace may not get more partitions; null: it may. */
-    static @Nullable Fault partitionsFault(ClusterImage image, Namespace namespace, int more) {
+    public static @Nullable Fault partitionsFault(QuotaSet quotas, Namespace namespace, long used, int more) {
         QuotaKey key = QuotaEntity.of(namespace).key(QuotaKind.PARTITIONS);
-        Long limit = image.quotas().limit(key);
-        long used = image.topics().partitionsOf(namespace);
+        Long limit = quotas.limit(key);
         return limit == null || used + more <= limit
                 ? null
                 : key.exceeded(
