@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
-/** Leaves a group with lag and a queue with ready, delayed and dead messages, for a look at the console. */
+/** Leaves a group with lag and a queue with ready, delayed and dead messages, to explore in the console. */
 record Exhibits(MillraceClient client, List<Flight> flights) {
     static final String TOPIC = "delays";
     static final String GROUP = "departure-board";

@@ -61,6 +61,6 @@ public record Tenant(QuotaManager quotas, QuotaEntity user, QuotaEntity namespac
                         used,
                         "Namespace " + namespace.name() + " is full: it stores " + used
                                 + " bytes, and its stored-bytes quota is " + limit
-                                + ". Trim or delete topics, or ask an administrator to raise the quota.");
+                                + ". Trim or delete topics, or have an administrator raise the quota.");
     }
 }

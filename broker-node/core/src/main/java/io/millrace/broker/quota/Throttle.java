@@ -54,7 +54,7 @@ public final class Throttle {
     }
 
     /**
-     * Begins a turn, or waits for it. A repeated call keeps the place in the line, and so does an owner that gives up.
+     * Begins a turn, or waits for it. A repeated call keeps the place in the line, and so does an owner that times out.
      *
      * @param bytes the expected size
      * @param resume runs when this method should be called again, on a timer's thread; must not block. It replaces that of

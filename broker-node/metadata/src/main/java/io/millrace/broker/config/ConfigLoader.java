@@ -61,7 +61,7 @@ public final class ConfigLoader {
     private final long heapBytes;
     private final Map<String, Value> values = new HashMap<>();
 
-    /** What {@code auto} stands for on this machine, by key. */
+    /** The values of {@code auto} on this machine, by key. */
     private final Map<String, String> computed = new HashMap<>();
 
     private @Nullable Path folder;

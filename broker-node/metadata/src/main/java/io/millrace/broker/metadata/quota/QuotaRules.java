@@ -68,6 +68,6 @@ public final class QuotaRules {
                         used + more,
                         "Cannot create " + more + " partition(s): namespace " + namespace + " has " + used
                                 + ", and its partitions quota is " + limit
-                                + ". Delete topics or queues, or ask an administrator to raise the quota.");
+                                + ". Delete topics or queues, or have an administrator raise the quota.");
     }
 }
