@@ -48,7 +48,6 @@ public final class ForkedCluster implements AutoCloseable {
     private static final Duration WHOLE_DEADLINE = Duration.ofSeconds(240L * PATIENCE);
 
     private static final int PORTS = 6;
-    private static final String HEAP = "384m";
 
     private final Path directory;
     private final Network network;
@@ -69,6 +68,7 @@ public final class ForkedCluster implements AutoCloseable {
     private final Set<Integer> paused = new TreeSet<>();
     private final MillraceClient client;
     private String seeds = "";
+    private String heap = "384m";
 
     /**
      * @param capacity brokers that there is room for; the first {@code count} are the seeds
@@ -183,6 +183,11 @@ public final class ForkedCluster implements AutoCloseable {
                 .collect(Collectors.joining(","));
     }
 
+    /** Brokers that start from now on have this heap, such as 256m. */
+    public void useHeap(String size) {
+        heap = size;
+    }
+
     /** Brokers that start from now on also have these settings, each as key=value. */
     public void configure(String... settings) {
         Stream.of(settings).forEach(setting -> brokerOptions.add("--set=" + setting));
@@ -243,7 +248,7 @@ public final class ForkedCluster implements AutoCloseable {
         List<String> wrapper = new ArrayList<>(network.wrapper(id));
         wrapper.addAll(wrappers.getOrDefault(id, List.of()));
         return new BrokerProcess(
-                builds.getOrDefault(id, Installation.launcher()), home(id), wrapper, HEAP, options, environment);
+                builds.getOrDefault(id, Installation.launcher()), home(id), wrapper, heap, options, environment);
     }
 
     /** The first release had no listener for Kafka's clients. */

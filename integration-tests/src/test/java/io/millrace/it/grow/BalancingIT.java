@@ -1,5 +1,6 @@
 package io.millrace.it.grow;
 
+import io.millrace.broker.metadata.image.ClusterImage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.TestCluster;
@@ -29,7 +30,6 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Under load, shards and partitions follow the brokers without a command. */
-@EnabledIfSystemProperty(named = "millrace.scale", matches = "full")
 final class BalancingIT {
     private static final int PARTITIONS = 24;
     private static final int RECORDS_PER_SECOND = 24;
@@ -49,7 +49,7 @@ final class BalancingIT {
 
     /** Runs a scenario that begins with three brokers, and then checks the clients' history and the replicas. */
     private void underLoad(String delay, int valueBytes, Scenario scenario) throws IOException {
-        try (TestCluster cluster = TestCluster.start(directory, 3, "cluster.balance-delay=" + delay, ANY_DISK)) {
+        try (TestCluster cluster = TestCluster.start(directory, 3, "cluster.balance-delay=" + delay, ANY_DISK, "cluster.copy-rate=1GiB")) {
             String bootstrap = "127.0.0.1:" + cluster.broker(1).broker.grpcPort();
             try (MillraceClient client = Millrace.connect(bootstrap);
                     Workload load = new Workload(
@@ -70,21 +70,25 @@ final class BalancingIT {
         }
     }
 
+    /** The broker leaves while its shard is still being filled. */
     @Test
-    @Timeout(900)
+    @EnabledIfSystemProperty(named = "millrace.scale", matches = "full")
+    @Timeout(600)
     void aFourthBrokerGetsAShardThatIsRemovedWithIt() throws IOException {
         underLoad("5s", 100, (cluster, admin) -> {
             cluster.join(4);
-            await("all shards have partitions and slots")
-                    .untilAsserted(() -> assertThat(awaitRest(admin, 4).shards())
+            await("a fourth shard has partitions and slots")
+                    .untilAsserted(() -> assertThat(admin.balancing().describe().shards())
+                            .hasSize(4)
                             .allMatch(shard -> shard.partitions() > 0 && shard.slots() > 0));
             remove(cluster, admin, List.of(4));
-            awaitRest(admin, 3);
+            await("three shards remain").until(() -> image(cluster).dataShards() == 3);
         });
     }
 
     @Test
     @Timeout(3600)
+    @EnabledIfSystemProperty(named = "millrace.scale", matches = "full")
     void threeBrokersBecomeSixThreeAndSixAgain() throws IOException {
         List<Integer> added = List.of(4, 5, 6);
         underLoad("30s", BYTES_PER_SECOND / RECORDS_PER_SECOND, (cluster, admin) -> {
@@ -100,11 +104,12 @@ final class BalancingIT {
             cluster.startAll();
             awaitEven(admin, 6);
 
-            List<Integer> before = shardsOfPartitions(admin);
+            List<?> before = placement(cluster);
             await("nothing moves")
                     .during(REST)
                     .atMost(REST.plusSeconds(30))
-                    .until(() -> shardsOfPartitions(admin).equals(before));
+                    .failFast(() -> assertThat(placement(cluster)).isEqualTo(before))
+                    .until(() -> image(cluster).layout().reassignments().isEmpty());
             System.out.println("scale: nothing moved for " + REST.toMinutes() + " minutes");
         });
     }
@@ -116,10 +121,14 @@ final class BalancingIT {
                 .ignoreExceptionsInstanceOf(MillraceException.class);
     }
 
-    private static List<Integer> shardsOfPartitions(Admin admin) {
-        return admin.listTopics().get(0).partitions().stream()
-                .map(PartitionDescription::shard)
-                .toList();
+    private static ClusterImage image(TestCluster cluster) {
+        return cluster.broker(1).broker.core().metadata().image();
+    }
+
+    /** Returns where the replicas, slots and partitions are. */
+    private static List<?> placement(TestCluster cluster) {
+        ClusterImage image = image(cluster);
+        return List.of(image.shards(), image.slots(), image.topics().all().get(0).partitions());
     }
 
     private static void remove(TestCluster cluster, Admin admin, List<Integer> brokers) {

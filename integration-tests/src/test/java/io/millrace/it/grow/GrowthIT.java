@@ -1,5 +1,11 @@
 package io.millrace.it.grow;
 
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import java.nio.file.Files;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import io.millrace.error.ErrorCode;
 import static io.millrace.it.grow.OperatedCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,6 +35,7 @@ final class GrowthIT {
     private static final String RELEASED = "millrace.other-lib";
     private static final String STANDALONE = "From a standalone broker to three";
     private static final String REPLICAS = "Change the number of replicas";
+    private static final String REMEDY = "millrace topic alter --all --balance on";
     private static final int PARTITIONS = 12;
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -45,7 +52,8 @@ final class GrowthIT {
             ForkedCluster brokers = cluster.brokers;
             writeWithTheRelease(cluster);
             becomeThree(cluster);
-            try (Workload load = cluster.startLoad(PARTITIONS, 200, 10_000)) {
+            // 0.5 MB/s, because each step copies all that was written during the earlier ones.
+            try (Workload load = cluster.startLoad(PARTITIONS, 50, 10_000)) {
                 cluster.follow(STANDALONE, 2);
                 brokers.kill(1);
                 brokers.wipe(1);
@@ -59,7 +67,7 @@ final class GrowthIT {
                         .atMost(LONG)
                         .untilAsserted(() -> assertThat(
                                         cluster.attempt("", "cluster status").out())
-                                .contains("letters", "topic alter --all --balance on"));
+                                .contains("letters", REMEDY));
                 cluster.follow(STANDALONE, 3);
                 Awaitility.await("partitions move")
                         .atMost(LONG)
@@ -112,7 +120,7 @@ final class GrowthIT {
 
     private static void becomeThree(OperatedCluster cluster) throws IOException {
         ForkedCluster brokers = cluster.brokers;
-        brokers.configure("cluster.balance-delay=10s", "cluster.balance-disk-percent=100");
+        brokers.configure("cluster.balance-delay=10s", "cluster.balance-disk-percent=100", "cluster.copy-rate=1GiB");
         brokers.useSeeds(3);
         brokers.restart(1);
         assertThat(brokers.awaitEnd(1, LONG)).isEqualTo(5);
@@ -122,6 +130,8 @@ final class GrowthIT {
         brokers.restart(1);
         brokers.awaitHealthy();
         cluster.follow(STANDALONE, 1);
+        assertThat(cluster.attempt("", "cluster finalize").err()).contains("letters", REMEDY);
+        assertThat(cluster.attempt("", "doctor --data " + brokers.data(1)).out()).contains("letters", REMEDY);
         brokers.stop(1);
         brokers.useSeeds(3);
         brokers.restart(1);
@@ -143,6 +153,7 @@ final class GrowthIT {
         brokers.join();
         brokers.awaitHealthy();
         cluster.follow("Add brokers", 1);
+        cluster.run("cluster balance");
         cluster.follow(REPLICAS, 1);
         cluster.awaitShards(5, 5);
 
@@ -170,7 +181,7 @@ final class GrowthIT {
         long retained = 8 << 20;
         try (OperatedCluster cluster = new OperatedCluster(directory, 3)) {
             ForkedCluster brokers = cluster.brokers;
-            brokers.configure("cluster.retained-bytes=" + retained, "cluster.copy-rate=4MiB");
+            brokers.configure("cluster.retained-bytes=" + retained, "cluster.copy-rate=8MiB");
             brokers.useSeeds(1);
             brokers.join();
             cluster.createUser();
@@ -180,27 +191,45 @@ final class GrowthIT {
                 Awaitility.await("the shard is large")
                         .atMost(LONG)
                         .pollInterval(Duration.ofSeconds(1))
-                        .until(() -> stored(brokers) > 20 * retained
-                                && brokers.metrics(1).sum("millrace_shard_first_index") > 0);
+                        .ignoreExceptions()
+.until(() -> stored(brokers) > 20 * retained && isPurged(brokers));
                 brokers.join();
                 brokers.join();
+                brokers.awaitHealthy();
+                Awaitility.await("the copies have begun")
+                        .atMost(LONG)
+                        .until(() -> Files.exists(brokers.data(2).resolve("shards/1")));
+                assertThat(cluster.run("cluster replication 3")).anyMatch(line -> line.contains("shard 1:"));
                 cluster.awaitShards(1, 3);
 
-                for (int id : List.of(2, 3)) {
-                    double read = brokers.metrics(id).sum("millrace_copies_read_bytes_total");
-                    System.out.printf(
-                            "scale: broker %d transferred %.0f MB for a shard of %.0f MB%n",
-                            id, read / 1e6, stored(brokers) / 1e6);
-                    assertThat(read).isBetween(20.0 * retained, 1.3 * stored(brokers));
-                    assertThat(brokers.log(id)).content().contains("during the last pass");
-                }
+                assertCopiedOnce(brokers, 2, 20 * retained);
+                assertCopiedOnce(brokers, 3, 20 * retained);
                 cluster.verify(load);
             }
         }
     }
 
-    private static double stored(ForkedCluster brokers) {
-        return brokers.metrics(1).sum("millrace_shard_appended_bytes_total");
+    private static long stored(ForkedCluster brokers) {
+        return brokers.admin().balancing().describe().shards().get(0).bytes();
+    }
+
+    private static boolean isPurged(ForkedCluster brokers) throws IOException {
+        try (Stream<Path> files = Files.walk(brokers.data(1).resolve("shards/1/raft"))) {
+            return files.noneMatch(file -> file.getFileName().toString().matches("log_(0-.*|inprogress_0)"));
+        }
+    }
+
+    private static void assertCopiedOnce(ForkedCluster brokers, int id, long minBytes) throws IOException {
+        String log = Files.readString(brokers.log(id));
+        List<MatchResult> copies = Pattern.compile("Installed a copy of shard 1 .*: (\\d+) bytes, of which (\\d+) .*")
+                .matcher(log)
+                .results()
+                .toList();
+        copies.forEach(copy -> System.out.println("scale: broker " + id + ": " + copy.group()));
+        assertThat(copies).hasSize(1);
+        long size = Long.parseLong(copies.get(0).group(1));
+        assertThat(Long.parseLong(copies.get(0).group(2))).isBetween(minBytes, size * 13 / 10);
+        assertThat(log).contains("during the last pass");
     }
 
     @Test
@@ -235,6 +264,11 @@ final class GrowthIT {
                     assertThat(cluster.attempt("", command).err())
                             .as(command)
                             .contains("needs formats 3", "cluster finalize");
+                }
+                try (MillraceClient client = cluster.connect()) {
+                    assertThatExceptionOfType(MillraceException.class)
+                            .isThrownBy(() -> client.admin().setReplication(3))
+                            .matches(e -> e.code() == ErrorCode.UNSUPPORTED_VERSION);
                 }
                 roll(cluster, released());
                 cluster.verify(load);

@@ -55,7 +55,8 @@ final class OperatedCluster implements AutoCloseable {
             installCertificate(id);
         }
         brokers = ForkedCluster.empty(directory, capacity, this::login);
-        brokers.configure("security=on", "storage.shards=1");
+        brokers.configure("security=on", "storage.shards=1", "amqp.port=-1");
+        brokers.useHeap("256m");
     }
 
     void installCertificate(int id) throws IOException {
@@ -115,7 +116,10 @@ final class OperatedCluster implements AutoCloseable {
                 certificates.resolve("ca.pem").toString(),
                 "--token-file",
                 tokenFile.toString()));
-        return cli.runWith(input, words.toArray(String[]::new));
+        System.out.println("$ millrace " + command);
+        CliTool.Run run = cli.runWith(input, words.toArray(String[]::new));
+        System.out.print(run.out() + run.err());
+        return run;
     }
 
     /** Runs a command that must succeed, and returns its output. */
