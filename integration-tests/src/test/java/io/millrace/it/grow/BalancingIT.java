@@ -1,9 +1,9 @@
 package io.millrace.it.grow;
 
-import io.millrace.broker.metadata.image.ClusterImage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.TestCluster;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.client.Admin;
 import io.millrace.client.BalanceDescription;
 import io.millrace.client.ClusterDescription;
@@ -11,7 +11,6 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
-import io.millrace.client.PartitionDescription;
 import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.load.Workload;
@@ -49,7 +48,8 @@ final class BalancingIT {
 
     /** Runs a scenario that begins with three brokers, and then checks the clients' history and the replicas. */
     private void underLoad(String delay, int valueBytes, Scenario scenario) throws IOException {
-        try (TestCluster cluster = TestCluster.start(directory, 3, "cluster.balance-delay=" + delay, ANY_DISK, "cluster.copy-rate=1GiB")) {
+        try (TestCluster cluster =
+                TestCluster.start(directory, 3, "cluster.balance-delay=" + delay, ANY_DISK, "cluster.copy-rate=1GiB")) {
             String bootstrap = "127.0.0.1:" + cluster.broker(1).broker.grpcPort();
             try (MillraceClient client = Millrace.connect(bootstrap);
                     Workload load = new Workload(
@@ -128,7 +128,8 @@ final class BalancingIT {
     /** Returns where the replicas, slots and partitions are. */
     private static List<?> placement(TestCluster cluster) {
         ClusterImage image = image(cluster);
-        return List.of(image.shards(), image.slots(), image.topics().all().get(0).partitions());
+        return List.of(
+                image.shards(), image.slots(), image.topics().all().get(0).partitions());
     }
 
     private static void remove(TestCluster cluster, Admin admin, List<Integer> brokers) {

@@ -1,25 +1,25 @@
 package io.millrace.it.grow;
 
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
-import java.nio.file.Files;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import io.millrace.error.ErrorCode;
 import static io.millrace.it.grow.OperatedCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.PartitionDescription;
+import io.millrace.error.ErrorCode;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Workload;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -131,7 +131,8 @@ final class GrowthIT {
         brokers.awaitHealthy();
         cluster.follow(STANDALONE, 1);
         assertThat(cluster.attempt("", "cluster finalize").err()).contains("letters", REMEDY);
-        assertThat(cluster.attempt("", "doctor --data " + brokers.data(1)).out()).contains("letters", REMEDY);
+        assertThat(cluster.attempt("", "doctor --data " + brokers.data(1)).out())
+                .contains("letters", REMEDY);
         brokers.stop(1);
         brokers.useSeeds(3);
         brokers.restart(1);
@@ -192,7 +193,7 @@ final class GrowthIT {
                         .atMost(LONG)
                         .pollInterval(Duration.ofSeconds(1))
                         .ignoreExceptions()
-.until(() -> stored(brokers) > 20 * retained && isPurged(brokers));
+                        .until(() -> stored(brokers) > 20 * retained && isPurged(brokers));
                 brokers.join();
                 brokers.join();
                 brokers.awaitHealthy();
