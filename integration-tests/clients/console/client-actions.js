@@ -2,13 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { admin, channel, connection, consume, producer, send } from './clients.js';
+import { admin, channel, connection, consume, kafka, producer, send } from './clients.js';
 import { act, buttonIn, fill, go, linkIn, row, until } from './support.js';
 
 const TOPIC_RESOURCE = 2;
 
 async function kafkaTopic(page) {
   const topic = 'carts';
+  // kafkajs keeps asking for a topic that it has used, so this client fails after the deletion.
+  const observer = kafka.admin();
+  await observer.connect();
   await go(page, '#/topics');
   await act(buttonIn(page, 'Create topic'), {
     fields: { Name: topic, Partitions: '1', Retention: '1d' },
@@ -29,7 +32,7 @@ async function kafkaTopic(page) {
   });
   const seen = [];
   const consumer = await consume('cleaner', topic, ({ key, value, headers }) => seen.push(`${key} ${value} ${headers.source}`));
-  const committed = async () => (await admin.fetchOffsets({ groupId: 'cleaner', topics: [topic] }))[0].partitions[0].offset;
+  const committed = async () => (await observer.fetchOffsets({ groupId: 'cleaner', topics: [topic] }))[0].partitions[0].offset;
   await until('both records are committed', async () => (await committed()) === '2');
   await consumer.disconnect();
   assert.deepEqual(seen, ["ann it's $HOME web", 'ann null web']);
@@ -43,7 +46,7 @@ async function kafkaTopic(page) {
   });
   assert.equal(await committed(), '0');
   await act(buttonIn(page, 'Delete'), { effect: '1 partition', command: 'millrace group delete cleaner', confirm: 'cleaner' });
-  await until('the group is gone', async () => !(await admin.listGroups()).groups.some(({ groupId }) => groupId === 'cleaner'));
+  await until('the group is gone', async () => !(await observer.listGroups()).groups.some(({ groupId }) => groupId === 'cleaner'));
 
   await go(page, '#/topic/carts/settings');
   await act(buttonIn(row(page, 'Maximum age of a record'), 'Edit'), {
@@ -51,7 +54,7 @@ async function kafkaTopic(page) {
     effect: 'from 1 day to 2 hours',
     command: 'millrace topic alter carts --set retention.millis=2h',
   });
-  const { resources } = await admin.describeConfigs({ resources: [{ type: TOPIC_RESOURCE, name: topic, configNames: ['retention.ms'] }] });
+  const { resources } = await observer.describeConfigs({ resources: [{ type: TOPIC_RESOURCE, name: topic, configNames: ['retention.ms'] }] });
   assert.equal(resources[0].configEntries[0].configValue, '7200000');
   await act(buttonIn(page, 'Trim'), {
     fields: { 'Delete records before': { option: 'Offset' }, Offset: '1' },
@@ -59,13 +62,13 @@ async function kafkaTopic(page) {
     command: 'millrace topic trim carts --before offset:1',
     confirm: topic,
   });
-  assert.equal((await admin.fetchTopicOffsets(topic))[0].low, '1');
+  assert.equal((await observer.fetchTopicOffsets(topic))[0].low, '1');
   await act(buttonIn(page, 'Add partitions'), {
     fields: { 'New total': '3' },
     effect: 'Adds 2 partitions',
     command: 'millrace topic alter carts --partitions 3',
   });
-  assert.equal((await admin.fetchTopicMetadata({ topics: [topic] })).topics[0].partitions.length, 3);
+  assert.equal((await observer.fetchTopicMetadata({ topics: [topic] })).topics[0].partitions.length, 3);
   await act(buttonIn(page, 'Delete'), { effect: 'in 3 partitions', command: 'millrace topic delete carts', confirm: topic });
   await until('the topic is gone', async () => !(await admin.listTopics()).includes(topic));
 }
