@@ -63,7 +63,7 @@ async function token(page) {
   });
   await assert.rejects(call('Admin.ListTopics', {}, headers), /UNAUTHENTICATED/);
   await go(page, '#/clients/refusals');
-  await row(page, 'orders').waitFor();
+  await row(page, 'orders').first().waitFor();
   await inspect(page, 'refusals');
   await buttonIn(page, 'Log out').click();
   await buttonIn(page, 'Log in').waitFor();

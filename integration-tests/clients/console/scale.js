@@ -24,8 +24,8 @@ async function measure(page) {
     for (let round = 0; round < 5; round++) {
       await page.goto('about:blank');
       await page.goto(`${base}/${hash}`);
-      const shownAt = await page.waitForFunction((wanted) => document.querySelector(wanted) && performance.now(), selector);
-      times.push(Math.round(await shownAt.jsonValue()));
+      const shownAt = await until(name, () => page.evaluate((wanted) => document.querySelector(wanted) && performance.now(), selector));
+      times.push(Math.round(shownAt));
     }
     times.sort((a, b) => a - b);
     console.log(`console with ${total} topics: ${name} is usable after ${times[2]} ms (median of 5 loads; slowest ${times[4]} ms)`);

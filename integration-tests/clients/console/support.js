@@ -137,6 +137,7 @@ export async function act(button, { fields = {}, effect, command, confirm, pictu
 
 /** Checks the layout and accessibility of what is shown, and takes a picture: light on a desktop, dark on a phone. */
 export async function inspect(page, name) {
+  await settled(page); // content that is loading is faded
   const device = page.viewportSize().width === DEVICES.phone.viewport.width ? 'phone' : 'desktop';
   const fullPage = (await page.getByRole('dialog').count()) === 0;
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(axe);

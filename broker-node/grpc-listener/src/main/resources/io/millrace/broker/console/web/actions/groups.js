@@ -45,7 +45,7 @@ export const resetGroup = (group, topics) => ({
   rights: [['read', 'group', group]],
   danger: true,
   fields: [
-    { name: 'topic', label: 'Topic', half: true, options: topics.length === 1 ? topics : [['', 'All topics'], ...topics] },
+    { name: 'topic', label: 'Topic', half: true, options: [['', 'All topics'], ...topics], value: topics.length === 1 ? topics[0] : '' },
     { name: 'partition', label: 'Partition', type: 'number', placeholder: 'all', half: true, when: ({ topic }) => topic },
     ...positionFields('Reset to', ['start', 'end', 'time', 'offset']),
   ],

@@ -69,7 +69,8 @@ class ActionDialog {
   get canSubmit() {
     if (this.confirmation.name !== (this.action.confirm ?? '')) return false;
     // A fast typist need not wait for the plan of a harmless action.
-    return this.phase === 'planning' ? !this.action.danger : this.phase === 'planned' && !!this.plan && !this.missingRight;
+    if (this.phase === 'planning') return !this.action.danger && this.fields.length > 0;
+    return this.phase === 'planned' && !!this.plan && !this.missingRight;
   }
 
   /** @param {Event} event */
@@ -157,6 +158,7 @@ export const dialogView = () => keyed(current, current?.view());
 /** @param {Action} action */
 export async function openDialog(action) {
   closeDialog();
+  toast(undefined);
   current = new ActionDialog(action);
   current.replan();
   await update();
