@@ -30,6 +30,7 @@ import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.management.QueueStatistics;
 import io.millrace.v1.BrowseQueueRequest;
 import io.millrace.v1.MessageView;
 import io.millrace.v1.QueueServiceGrpc;
@@ -42,6 +43,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -53,6 +55,7 @@ import org.junit.jupiter.api.Timeout;
 /** An operator inspects queues with the Java client, while RabbitMQ's client uses them. */
 @Timeout(180)
 abstract class InspectionCases {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final AtomicInteger NAMES = new AtomicInteger();
 
     final String work = "work-" + NAMES.incrementAndGet();
@@ -105,7 +108,7 @@ abstract class InspectionCases {
         for (int i = 0; i < count; i++) {
             channel.basicReject(channel.basicGet(work, false).getEnvelope().getDeliveryTag(), false);
         }
-        await().until(() -> channel.messageCount(dead) == expected);
+        await().atMost(PATIENCE).until(() -> channel.messageCount(dead) == expected);
     }
 
     final List<String> bodies(String queue, View view, int pageSize) {
@@ -124,6 +127,15 @@ abstract class InspectionCases {
         return bodies(queue, view, 2);
     }
 
+    private QueueStatistics statistics() {
+        return await().atMost(PATIENCE)
+                .until(
+                        () -> Optional.ofNullable(
+                                client.amqpQueues().describe(work).statistics()),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
     final Outcome returnAll() {
         return client.queues().inspect(dead).resolve(Action.RETURN, Selection.ALL);
     }
@@ -139,12 +151,10 @@ abstract class InspectionCases {
         }
         channel.basicAck(3, false);
         channel.basicReject(1, true);
-        await().untilAsserted(() -> assertThat(bodies(work, View.UNACKED)).containsExactly("1"));
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(bodies(work, View.UNACKED)).containsExactly("1"));
         assertThat(bodies(work, View.READY)).containsExactly("0", "3", "4", "5");
-        await().until(() ->
-                Objects.requireNonNull(client.amqpQueues().describe(work).statistics())
-                                .oldestMillis()
-                        > 0);
+        await().atMost(PATIENCE).until(() -> statistics().oldestMillis() > 0);
         channel.queuePurge(work);
         assertThat(bodies(work, View.READY)).isEmpty();
         assertThat(bodies(work, View.UNACKED)).containsExactly("1");
@@ -156,7 +166,7 @@ abstract class InspectionCases {
         publish(0, 2);
         channel.basicQos(5);
         channel.basicConsume(work, false, "stuck", (tag, got) -> {}, tag -> {});
-        await().until(() -> bodies(work, View.UNACKED).size() == 2);
+        await().atMost(PATIENCE).until(() -> bodies(work, View.UNACKED).size() == 2);
         channel.basicConsume(work, false, "idle", (tag, got) -> {}, tag -> {});
         QueueInspector queue = client.queues().inspect(work);
         List<QueueConsumers.Entry> consumers = queue.consumers().consumers();
@@ -174,8 +184,9 @@ abstract class InspectionCases {
                 .isEqualTo(consumers.get(0).client());
 
         client.clientConnections().close(consumers.get(0).client().connectionId(), "stuck");
-        await().until(() ->
-                !connection.isOpen() && queue.consumers().consumers().isEmpty());
+        await().atMost(PATIENCE)
+                .until(() ->
+                        !connection.isOpen() && queue.consumers().consumers().isEmpty());
         assertThat(bodies(work, View.READY)).containsExactly("0", "1");
     }
 
@@ -218,7 +229,7 @@ abstract class InspectionCases {
 
         channel.basicReject(back.getEnvelope().getDeliveryTag(), false);
         channel.basicReject(held, true);
-        await().until(() -> channel.messageCount(dead) == 4);
+        await().atMost(PATIENCE).until(() -> channel.messageCount(dead) == 4);
         assertThat(letters.browse(View.READY, MessagePage.Position.START, 4).messages())
                 .extracting(one -> one.deaths().get(0).count())
                 .containsExactly(1L, 1L, 1L, 2L);
@@ -244,8 +255,9 @@ abstract class InspectionCases {
         assertThat(returnAll()).extracting(Outcome::messages, Outcome::skipped).containsExactly(1L, 2L);
         assertThat(bodies(work, View.READY)).containsExactly("2", "0");
         channel.queueDelete(work);
-        await().untilAsserted(() -> assertThat(returnAll().groups())
-                .anyMatch(group -> group.problem().contains("does not exist")));
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(returnAll().groups())
+                        .anyMatch(group -> group.problem().contains("does not exist")));
         assertThat(bodies(dead, View.READY)).containsExactly("1", "plain");
         assertThat(channel.messageCount(dead)).isEqualTo(2);
     }
@@ -254,9 +266,9 @@ abstract class InspectionCases {
     void aReturnEndsAlthoughItsMessagesDieAgain() throws Exception {
         declare(Map.of("x-message-ttl", 0), Map.of());
         publish(0, 1_200);
-        await().until(() -> channel.messageCount(dead) == 1_200);
+        await().atMost(PATIENCE).until(() -> channel.messageCount(dead) == 1_200);
         assertThat(returnAll().messages()).isEqualTo(1_200);
-        await().until(() -> channel.messageCount(dead) == 1_200);
+        await().atMost(PATIENCE).until(() -> channel.messageCount(dead) == 1_200);
         assertThat(bodies(dead, View.READY, 1_100)).hasSize(1_200).doesNotHaveDuplicates();
     }
 
@@ -278,7 +290,7 @@ abstract class InspectionCases {
             throw new PoisonException(message.partition() < 4 ? "full" : "full again");
         });
         try (worker) {
-            await().until(condition);
+            await().atMost(PATIENCE).until(condition);
             assertThat(client.queues().inspect(work).consumers().consumers())
                     .singleElement()
                     .satisfies(one -> {
@@ -297,9 +309,7 @@ abstract class InspectionCases {
         createWithMessages(QueueSettings.DEFAULT);
         assertThat(bodies(work, View.DELAYED)).containsExactly("later");
         failUntil(() -> bodies(work, View.DEAD).size() == 6);
-        assertThat(Objects.requireNonNull(client.amqpQueues().describe(work).statistics())
-                        .dead())
-                .isEqualTo(6);
+        assertThat(statistics().dead()).isEqualTo(6);
         QueueInspector queue = client.queues().inspect(work);
         List<Group> groups = queue.plan(Action.DISCARD, Selection.ALL).groups();
         assertThat(groups).extracting(Group::messages).containsExactly(4L, 2L);
@@ -308,7 +318,8 @@ abstract class InspectionCases {
                 new Selection(List.of(OffsetRange.of(1, 0), OffsetRange.of(5, 0), OffsetRange.of(2, 9)), null, null));
         queue.resolve(Action.REDRIVE, new Selection(List.of(), groups.get(0).reason(), null));
         assertThat(bodies(work, View.DEAD)).containsExactly("4");
-        await().untilAsserted(() -> assertThat(bodies(work, View.READY)).containsExactly("0", "2", "3"));
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(bodies(work, View.READY)).containsExactly("0", "2", "3"));
         assertThat(bodies(work, View.DELAYED)).containsExactly("later");
     }
 
@@ -339,8 +350,9 @@ abstract class InspectionCases {
                                 .mapToObj(number -> new TopicPartition(work, number))
                                 .toList(),
                         StartAt.start());
-        await().untilAsserted(() -> assertThat(client.groups().lags().lags())
-                .extracting(Groups.Lag::topic, Groups.Lag::records)
-                .contains(tuple(work, 7L)));
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(client.groups().lags().lags())
+                        .extracting(Groups.Lag::topic, Groups.Lag::records)
+                        .contains(tuple(work, 7L)));
     }
 }

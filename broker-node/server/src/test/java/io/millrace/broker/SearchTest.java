@@ -47,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 final class SearchTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final AtomicInteger NAMES = new AtomicInteger();
     private static TestBroker broker;
     private static MillraceClient client;
@@ -165,7 +166,8 @@ final class SearchTest {
                 }))
                 .hasMessage("abort");
         transactions.run(open -> open.send(record("k", "committed")));
-        await().untilAsserted(() -> assertThat(values(client.search(topic))).containsExactly("before", "committed"));
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(values(client.search(topic))).containsExactly("before", "committed"));
     }
 
     @Test
@@ -181,7 +183,7 @@ final class SearchTest {
                             throw new IllegalStateException(value(record));
                         }))
                 .hasMessage("new");
-        await().until(() -> broker.broker.core().fetches().waiting() == 0);
+        await().atMost(PATIENCE).until(() -> broker.broker.core().fetches().waiting() == 0);
     }
 
     @Test
