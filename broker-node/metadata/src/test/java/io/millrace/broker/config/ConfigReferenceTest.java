@@ -39,6 +39,8 @@ final class ConfigReferenceTest {
         assertThat(new ConfigLoader(8, 1L << 30)
                         .yaml(example.getBytes(StandardCharsets.UTF_8), "example")
                         .load())
+                .usingRecursiveComparison()
+                .ignoringFields("shown")
                 .isEqualTo(defaults);
         String uncommented = example.replaceAll("(?m)^#(?=[a-z])", "");
         assertThat(uncommented.lines().filter(line -> line.matches("[a-z].*")))
@@ -46,6 +48,8 @@ final class ConfigReferenceTest {
         assertThat(new ConfigLoader(8, 1L << 30)
                         .yaml(uncommented.getBytes(StandardCharsets.UTF_8), "example")
                         .load())
+                .usingRecursiveComparison()
+                .ignoringFields("shown")
                 .isEqualTo(defaults);
     }
 

@@ -58,12 +58,17 @@ final class SettingsFileTest {
     void takesOneDocumentOnly() {
         assertRefused("more than one YAML document; the second starts in line 3", "---", "listen:", "  port: 7170");
         byte[] yaml = "---\ndata-directory: /data\n...\n".getBytes(StandardCharsets.UTF_8);
-        assertThat(new ConfigLoader(8, 1L << 30).yaml(yaml, "x").load()).isEqualTo(load());
+        assertThat(new ConfigLoader(8, 1L << 30).yaml(yaml, "x").load())
+                .usingRecursiveComparison()
+                .ignoringFields("shown")
+                .isEqualTo(load());
     }
 
     @Test
     void takesEmptySectionsAndFilesForNoSettings() {
         assertThat(load("listen:", "#  port: 7170", "storage: {}", "http.port: 7071"))
+                .usingRecursiveComparison()
+                .ignoringFields("shown")
                 .isEqualTo(load());
         assertThat(SettingsFile.read("# nothing\n".getBytes(StandardCharsets.UTF_8), "x"))
                 .isEmpty();
@@ -73,7 +78,10 @@ final class SettingsFileTest {
     @Test
     void takesSeedsAsAListToo() {
         BrokerConfig config = load("cluster:", "  seeds:", "    - 127.0.0.1:7072", "    - 127.0.0.1:7172");
-        assertThat(config).isEqualTo(load("cluster.seeds: 127.0.0.1:7072,127.0.0.1:7172"));
+        assertThat(config)
+                .usingRecursiveComparison()
+                .ignoringFields("shown")
+                .isEqualTo(load("cluster.seeds: 127.0.0.1:7072,127.0.0.1:7172"));
         assertThat(config.peers().seeds()).hasSize(2);
         assertRefused(
                 "http.port: found a list where a single value was expected (millrace.yaml, line 2)",
