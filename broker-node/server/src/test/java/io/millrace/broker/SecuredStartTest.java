@@ -2,10 +2,11 @@ package io.millrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
-import io.grpc.StatusRuntimeException;
 import io.grpc.TlsChannelCredentials;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.TestBroker;
@@ -19,7 +20,9 @@ import io.millrace.v1.ListTopicsRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -40,10 +43,12 @@ final class SecuredStartTest {
         var unused = broker.admin().listTopics(ListTopicsRequest.getDefaultInstance());
     }
 
+    /** A client that stalls misses the reason, because the broker closes the connection after half a second. */
     private static void assertSecured(TestBroker broker) {
-        assertThatExceptionOfType(StatusRuntimeException.class)
-                .isThrownBy(() -> list(broker))
-                .withMessageContaining("this port accepts only TLS");
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+            Throwable refusal = Objects.requireNonNull(catchThrowable(() -> list(broker)), "the call was served");
+            assertThat(refusal).hasMessageContaining("this port accepts only TLS");
+        });
     }
 
     private String adminToken() throws IOException {
