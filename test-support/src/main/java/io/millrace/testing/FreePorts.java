@@ -14,14 +14,14 @@ import java.util.concurrent.ThreadLocalRandom;
  * while its server is down. Thread safe.
  */
 public final class FreePorts {
-    private static final int COUNT = 5_800;
+    private static final int COUNT = 3_700;
 
-    /** The highest value of {@code test.forks} in the root POM. */
-    private static final int FORKS = 3;
+    /** Maven builds two modules at a time, each with up to three test JVMs. */
+    private static final int FORKS = 6;
 
     /** Test JVMs that run side by side are numbered from 1, and each has ports of its own. */
     private static final int FIRST =
-            15_000 + COUNT * (Integer.getInteger("millrace.test.fork", 1) - 1) % (FORKS * COUNT);
+            10_000 + COUNT * (Integer.getInteger("millrace.test.fork", 1) - 1) % (FORKS * COUNT);
 
     private static final int END = FIRST + COUNT;
     private static final int TRIES = 1_000;
