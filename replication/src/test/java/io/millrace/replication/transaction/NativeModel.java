@@ -11,7 +11,6 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
-import io.millrace.record.TransactionBatches;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
@@ -179,7 +178,7 @@ final class NativeModel {
                         TransactionTag tag = new TransactionTag(id, added.number());
                         NewBatch batch = new NewBatch(
                                         output,
-                                        TransactionBatches.inTransaction(
+                                        BatchBuilder.inTransaction(
                                                 batch(id + tag.number() + " " + offset, 1),
                                                 epoch.producerId(),
                                                 epoch.epoch()),

@@ -4,8 +4,8 @@ import static io.millrace.replication.ShardRig.P0;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchValidator;
-import io.millrace.record.TransactionBatches;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.Partition;
@@ -59,7 +59,7 @@ class TransactionFormatsTest {
 
     @Test
     void bytesAreThoseOfTheGoldenFile() throws IOException {
-        ByteBuffer marker = TransactionBatches.marker(7, (short) 2, true, 1000);
+        ByteBuffer marker = BatchBuilder.marker(7, (short) 2, true, 1000);
         List<String> lines = new ArrayList<>();
         lines.add("marker "
                 + HEX.formatHex(ByteString.copyFrom(marker.duplicate()).toByteArray()));

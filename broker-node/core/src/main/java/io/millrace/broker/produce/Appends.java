@@ -13,6 +13,7 @@ import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchReader;
 import io.millrace.record.BatchValidator;
@@ -20,7 +21,6 @@ import io.millrace.record.BatchValidator.Timestamps;
 import io.millrace.record.Compression;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
-import io.millrace.record.TransactionBatches;
 import io.millrace.replication.Appended;
 import io.millrace.replication.extent.Decompression;
 import io.millrace.replication.shard.Shard;
@@ -169,8 +169,8 @@ public record Appends(
             Received received, TransactionTag transaction, ProducerEpoch producer, long deadlineNanos) {
         try {
             checkAcceptsTransactions(topics.effectiveConfig(received.place().topic()));
-            ByteBuffer batch = TransactionBatches.inTransaction(
-                    checked(received).bytes(), producer.producerId(), producer.epoch());
+            ByteBuffer batch =
+                    BatchBuilder.inTransaction(checked(received).bytes(), producer.producerId(), producer.epoch());
             return writer(received, deadlineNanos)
                     .apply(new NewBatch(received.place().id(), batch, NewBatch.ANY_END).in(transaction));
         } catch (FaultException | InvalidBatchException e) {

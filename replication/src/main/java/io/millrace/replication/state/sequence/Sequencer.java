@@ -2,8 +2,8 @@ package io.millrace.replication.state.sequence;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
-import io.millrace.record.TransactionBatches;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.NewBatch;
@@ -225,7 +225,7 @@ public final class Sequencer {
                 // With the largest timestamp so far, a marker changes no search by time.
                 NewBatch batch = new NewBatch(
                         id,
-                        TransactionBatches.marker(
+                        BatchBuilder.marker(
                                 command.producerId(), known.epoch(), command.commits(), partition.maxTimestamp()),
                         NewBatch.ANY_END);
                 AppendPart part = AppendPart.of(
