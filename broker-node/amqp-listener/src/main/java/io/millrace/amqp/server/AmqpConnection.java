@@ -49,7 +49,6 @@ import org.slf4j.event.Level;
 final class AmqpConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(AmqpConnection.class);
     private static final int CLOSE_SECONDS = 5;
-    private static final int BLOCKED_MILLIS = 200;
     private static final int UNACKED_MILLIS = 50;
 
     /** Further channel errors of a connection are logged at DEBUG, so that a client cannot fill the log. */
@@ -69,19 +68,16 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     private final TimeSlice slice = new TimeSlice();
     private final Inbox inbox;
     private final Outbox outbox;
-    private final UUID id;
     private final ConnectedClient client;
     private final Map<Integer, ClientChannel> channels = new HashMap<>();
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
     private int holds;
     private int channelErrors;
     private boolean isGreeted;
-    private boolean isBlocked;
-    private boolean isHeldByBlock;
     private boolean isRunning;
     private boolean isClosing;
     private Caller caller = Caller.UNKNOWN;
-    private PublishQuota publishQuota = new PublishQuota(this, Tenant.EXEMPT);
+    private PublishGate publishGate;
 
     /** Null until the first channel needs them: they are charged to the user. */
     private @Nullable Windows windows;
@@ -102,7 +98,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         this.services = services;
         this.socket = socket;
         this.client = client;
-        this.id = client.id();
+        this.publishGate = new PublishGate(this, services.publisher(), Tenant.EXEMPT);
         this.lateAcks = lateAcks;
         this.logins = new AmqpLogins(services.logins());
         this.keepAlive = new KeepAlive(this, services.nanos());
@@ -120,12 +116,12 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         return handshake.isOpen() && !isClosing && socket.isActive();
     }
 
-    boolean isBlocked() {
-        return isBlocked;
+    PublishGate publishGate() {
+        return publishGate;
     }
 
     UUID id() {
-        return id;
+        return client.id();
     }
 
     /** Returns the user of the client, whose rights its methods need. */
@@ -298,56 +294,10 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
                         TimeUnit.MILLISECONDS);
     }
 
-    // ---- blocked publishers
-
-    /** Receives nothing while a disk is full or a quota is exceeded. Called for each message that the client begins. */
-    void holdWhileBlocked(long messageBytes) {
-        publishQuota.admit(messageBytes);
-        notifyIfBlocked();
-        if (isBlocked && !isHeldByBlock) {
-            isHeldByBlock = true;
-            hold();
-        }
-    }
-
     /** Tells the client of a full disk if it has a message that waits. */
     void diskFull() {
         if (channels.values().stream().anyMatch(ClientChannel::hasWaitingMessages)) {
-            notifyIfBlocked();
-        }
-    }
-
-    void notifyIfBlocked() {
-        String reason = blockReason();
-        if (reason != null && !isBlocked) {
-            isBlocked = true;
-            if (handshake.takesBlocks()) {
-                send(0, ServerMethod.blocked(reason));
-            }
-            lookLater();
-        }
-    }
-
-    private @Nullable String blockReason() {
-        return services.publisher().isBlocked() ? "low on disk" : publishQuota.blockReason();
-    }
-
-    private void lookLater() {
-        var unused = loop().schedule(this::lookForSpace, BLOCKED_MILLIS, TimeUnit.MILLISECONDS);
-    }
-
-    private void lookForSpace() {
-        if (blockReason() != null && socket.isActive()) {
-            lookLater();
-            return;
-        }
-        isBlocked = false;
-        if (handshake.takesBlocks()) {
-            send(0, ServerMethod.unblocked());
-        }
-        if (isHeldByBlock) {
-            isHeldByBlock = false;
-            release();
+            publishGate.notifyIfBlocked();
         }
     }
 
@@ -365,7 +315,8 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
             });
             release();
             if (!socket.isActive()) {
-                var ignored = services.queues().ended(id); // the client has gone while its exclusive queue was created
+                var ignored =
+                        services.queues().ended(id()); // the client has gone while its exclusive queue was created
             }
         }));
     }
@@ -511,7 +462,8 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         try {
             caller = services.namespaces().enter(caller, Namespace.ofVhost(vhost));
             client.actsAs(caller);
-            publishQuota = new PublishQuota(this, services.admission().tenant(caller));
+            publishGate = new PublishGate(
+                    this, services.publisher(), services.admission().tenant(caller));
         } catch (FaultException e) {
             throw e.fault().code() == ErrorCode.SHARD_UNAVAILABLE
                     ? new AmqpException(ReplyCode.CONNECTION_FORCED, e.fault().message())
@@ -555,7 +507,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     /** Answers when all that the client has published and settled is stored, and its temporary queues are deleted. */
     private void closedByClient() {
         CompletableFuture<?> effects =
-                endChannels().thenCompose(stored -> services.queues().ended(id));
+                endChannels().thenCompose(stored -> services.queues().ended(id()));
         await(0, 0, "", effects, done -> {
             isClosing = true;
             send(0, ServerMethod.connectionCloseOk());
@@ -635,14 +587,14 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         isClosing = true;
         inbox.discard();
         keepAlive.close();
-        publishQuota.close();
+        publishGate.close();
         var ignored = endChannels().whenComplete((done, failure) -> ended.complete(true));
         List.copyOf(channels.keySet()).forEach(this::forget);
         outbox.flush();
         if (windows != null) {
             windows.all().close();
         }
-        var unused = services.queues().ended(id);
+        var unused = services.queues().ended(id());
     }
 
     @Override

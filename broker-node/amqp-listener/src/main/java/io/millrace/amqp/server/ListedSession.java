@@ -30,7 +30,7 @@ record ListedSession(AmqpConnection connection) implements ClientSocket.Session 
         }
         return Optional.of(socket.withSession(
                 connection.handshake().heartbeat(),
-                connection.isBlocked(),
+                connection.publishGate().isBlocked(),
                 connection.handshake().clientProperties(),
                 connection.channels().stream()
                         .map(ClientChannel::describe)

@@ -143,7 +143,7 @@ final class Publishes {
         inbox.arrived(assembly.arrivedBytes());
         inbox.checkInterleaved();
         services.publisher().checkStorable(assembly.bodyBytes());
-        connection.holdWhileBlocked(assembly.expectedBytes());
+        connection.publishGate().admit(assembly.expectedBytes());
         publishIfComplete();
     }
 
@@ -293,7 +293,7 @@ final class Publishes {
         }
         outstanding.add(1);
         inFlight++;
-        connection.notifyIfBlocked();
+        connection.publishGate().notifyIfBlocked();
         Grant grant = message.grant(); // the callback must not retain the body
         services.publisher()
                 .publish(

@@ -1,17 +1,22 @@
 package io.millrace.amqp.server;
 
+import io.millrace.amqp.publish.Publisher;
+import io.millrace.amqp.wire.ServerMethod;
 import io.millrace.broker.quota.Tenant;
 import io.millrace.broker.quota.Throttle;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Stops reading a connection that publishes faster than its quota allows. Used on the event loop. */
-final class PublishQuota {
+/** Stops reading a connection that publishes while a disk is full or a quota is exceeded. Used on the event loop. */
+final class PublishGate {
     /** A longer wait is announced by {@code connection.blocked}. */
     private static final int SILENT_SECONDS = 1;
 
+    private static final int RECHECK_MILLIS = 200;
+
     private final AmqpConnection connection;
+    private final Publisher publisher;
     private final Tenant tenant;
     private final Throttle throttle;
 
@@ -19,9 +24,12 @@ final class PublishQuota {
     private @Nullable Future<?> announcement;
 
     private boolean isOverdue;
+    private boolean isBlocked;
+    private boolean isHeldByBlock;
 
-    PublishQuota(AmqpConnection connection, Tenant tenant) {
+    PublishGate(AmqpConnection connection, Publisher publisher, Tenant tenant) {
         this.connection = connection;
+        this.publisher = publisher;
         this.tenant = tenant;
         this.throttle = tenant.newWriteThrottle();
     }
@@ -31,6 +39,11 @@ final class PublishQuota {
         if (!tryCharge(bytes)) {
             connection.hold();
             announcement = connection.loop().schedule(this::announce, SILENT_SECONDS, TimeUnit.SECONDS);
+        }
+        notifyIfBlocked();
+        if (isBlocked && !isHeldByBlock) {
+            isHeldByBlock = true;
+            connection.hold();
         }
     }
 
@@ -51,7 +64,7 @@ final class PublishQuota {
 
     private void announce() {
         isOverdue = true;
-        connection.notifyIfBlocked();
+        notifyIfBlocked();
     }
 
     private void endWait() {
@@ -62,9 +75,45 @@ final class PublishQuota {
         }
     }
 
+    boolean isBlocked() {
+        return isBlocked;
+    }
+
+    void notifyIfBlocked() {
+        String reason = blockReason();
+        if (reason != null && !isBlocked) {
+            isBlocked = true;
+            if (connection.handshake().takesBlocks()) {
+                connection.send(0, ServerMethod.blocked(reason));
+            }
+            scheduleRecheck();
+        }
+    }
+
+    private void scheduleRecheck() {
+        var unused = connection.loop().schedule(this::recheck, RECHECK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void recheck() {
+        if (blockReason() != null && connection.socket().isActive()) {
+            scheduleRecheck();
+            return;
+        }
+        isBlocked = false;
+        if (connection.handshake().takesBlocks()) {
+            connection.send(0, ServerMethod.unblocked());
+        }
+        if (isHeldByBlock) {
+            isHeldByBlock = false;
+            connection.release();
+        }
+    }
+
     /** Returns the reason for {@code connection.blocked}; null: there is none. */
-    @Nullable
-    String blockReason() {
+    private @Nullable String blockReason() {
+        if (publisher.isBlocked()) {
+            return "low on disk";
+        }
         if (tenant.isFull()) {
             return "stored-bytes quota exceeded";
         }
