@@ -18,8 +18,9 @@ import picocli.CommandLine.Option;
 @Command(
         name = "list",
         header = "List connections.",
-        description = "Shows those of other users if you may monitor the cluster. Exits with 4 if a broker does not"
-                + " respond.",
+        description =
+                "Listing other users' connections requires the monitor permission. Exits with 4 if a broker does not"
+                        + " respond.",
         footer = {"", "Examples:", "  millrace client list", "  millrace client list --queue jobs -o json"})
 final class ConnectionListCommand extends ListingCommand {
     @Option(

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
         name = "refusals",
         header = "List recently refused connections, logins and requests.",
         description =
-                "Shows those of other users if you may monitor the cluster. Exits with 4 if a broker does not respond.",
+                "Listing other users' refusals requires the monitor permission. Exits with 4 if a broker does not respond.",
         footer = {"", "Example:", "  millrace client refusals"})
 final class RefusalsCommand extends ListingCommand {
     @Override

@@ -33,7 +33,7 @@ final class DefinitionsImportCommand extends ListingCommand {
     @Mixin
     private ScopeOption scope = new ScopeOption();
 
-    @Option(names = "--dry-run", description = "Show the result, but change nothing.")
+    @Option(names = "--dry-run", description = "Preview the import without applying it.")
     private boolean isDryRun;
 
     @Override

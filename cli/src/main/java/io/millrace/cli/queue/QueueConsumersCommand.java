@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
         name = "consumers",
         header = "List a queue's consumers and their unacked messages.",
         description =
-                "Includes all protocols. The consumer with the oldest unacked message is first. To disconnect it, use 'millrace connection close'.",
+                "Includes all protocols. The consumer with the oldest unacked message is first. To disconnect it, use 'millrace client close'.",
         footer = {"", "Examples:", "  millrace queue consumers emails"})
 final class QueueConsumersCommand extends ListingCommand {
     @Parameters(paramLabel = "QUEUE", description = "Queue name.")

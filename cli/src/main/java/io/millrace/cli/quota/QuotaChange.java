@@ -9,9 +9,6 @@ abstract class QuotaChange extends ClientCommand {
     @Parameters(index = "0", paramLabel = "TYPE", description = "namespace or user.")
     Quotas.Entity entity = Quotas.Entity.NAMESPACE;
 
-    @Parameters(
-            index = "1",
-            paramLabel = "NAME",
-            description = "Its name, or '*' for the default, which applies to each one without its own limit.")
+    @Parameters(index = "1", paramLabel = "NAME", description = "Namespace or user name, or '*' for the default quota.")
     String name = "";
 }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "list",
         header = "List quotas with their current use.",
-        description = "THROTTLED is the part of the last seconds in which clients had to wait. Without the"
+        description = "THROTTLED is the recent percentage of time that clients were throttled. Without the"
                 + " monitor permission, only the quotas of your user and namespaces are listed.",
         footer = {"", "Examples:", "  millrace quota list", "  millrace quota list -o json"})
 final class QuotaListCommand extends ListingCommand {

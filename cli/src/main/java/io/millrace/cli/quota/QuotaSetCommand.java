@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "set",
-        header = "Set quotas of a namespace or user.",
+        header = "Set quotas for a namespace or user.",
         description = "Other quotas are kept. Requires an administrator.",
         footer = {
             "",

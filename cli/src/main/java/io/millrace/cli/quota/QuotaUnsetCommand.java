@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "unset",
-        header = "Remove quotas of a namespace or user.",
+        header = "Remove quotas from a namespace or user.",
         description = "The default, '*', then applies if there is one. Requires an administrator.",
         footer = {"", "Examples:", "  millrace quota unset namespace acme bytes-in", "  millrace quota unset user alice"
         })

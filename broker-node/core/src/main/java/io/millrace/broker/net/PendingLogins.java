@@ -73,7 +73,7 @@ public final class PendingLogins {
             synchronized (this) {
                 closed++;
             }
-            ClientSocket.refused(overdue.connection(), "the client did not log in in time");
+            ClientSocket.refused(overdue.connection(), "the login timed out");
             ConnectionLimit.closeAtOnce(overdue.connection());
         }
     }

@@ -190,7 +190,7 @@ public final class Reconciler {
         long median = times.get(times.size() / 2);
         return shard.timeMillis() - median <= MAX_AHEAD_MILLIS
                 ? new Next(new Step.Activate(id, shard.leader().broker(), median), "the new shard is being activated")
-                : new Next(null, "the time of the new shard is ahead of that of the others; check the brokers' clocks");
+                : new Next(null, "the new shard's clock is ahead of the other shards; check the brokers' clocks");
     }
 
     private void count(Set<Integer> involved) {

@@ -51,7 +51,7 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
                 || request.getMaxMillis() > MAX_MILLIS) {
             throw Faults.invalid(
                     plan.topic().resource(),
-                    "The limits of a search must not be negative, and it can take at most 10 minutes.");
+                    "Search limits must not be negative, and the time limit must not exceed 10 minutes.");
         }
         this.plan = plan;
         this.deadlines = deadlines;

@@ -54,7 +54,7 @@ final class SearchFilter implements RecordMessages.Selection {
                                         field.getPathBytes().size(),
                                         field.getValueBytes().size())
                                 > MAX_TEXT_BYTES)) {
-            return "The text, and the path and value of a field, can have at most " + MAX_TEXT_BYTES + " bytes each.";
+            return "The search text, field paths and field values must not exceed " + MAX_TEXT_BYTES + " bytes each.";
         }
         if (request.hasFromMillis() && request.hasToMillis() && request.getToMillis() < request.getFromMillis()) {
             return "The time range ends before it starts.";

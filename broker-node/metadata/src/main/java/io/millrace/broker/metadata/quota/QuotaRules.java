@@ -26,7 +26,8 @@ public final class QuotaRules {
             }
         }
         return quotas.with(changes).limits().size() > MAX_QUOTAS
-                ? invalid("A cluster can have at most " + MAX_QUOTAS + " quotas. Use the default, '*', for equal ones.")
+                ? invalid("A cluster can have at most " + MAX_QUOTAS
+                        + " quotas. Replace identical quotas with a default quota ('*').")
                 : null;
     }
 
