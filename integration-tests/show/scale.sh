@@ -86,6 +86,8 @@ fi
 if point 11 "Reassignments in simulation, over 10,000 seeds"; then
   simulation ReassignmentSimulationTest
   verdict $? "the invariants hold, and every reassignment ends"
+  simulation ReassignmentRulesTest
+  verdict $? "without any one of its rules, a seed fails"
 fi
 if point 12 "The balancer in simulation, from 3 to 100 brokers and back"; then
   simulation BalancerTest#growsToAHundredBrokersAndBack

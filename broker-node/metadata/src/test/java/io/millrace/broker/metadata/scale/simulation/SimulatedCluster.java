@@ -103,6 +103,16 @@ final class SimulatedCluster {
         change(TopicChanges.ready(image(), topic));
     }
 
+    /** Runs a seed, and returns its failure, or an empty string. */
+    static String failure(long seed) {
+        try {
+            new SimulatedCluster(seed).run();
+            return "";
+        } catch (AssertionError | RuntimeException e) {
+            return e.toString();
+        }
+    }
+
     /** Runs until everything has ended. Throws if an invariant is violated. */
     void run() {
         Clients clients = new Clients(this);
