@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,8 +31,10 @@ import org.jspecify.annotations.Nullable;
  * both cover the same offsets. Otherwise it is compared with those of the other replicas.
  *
  * @param topicName returns the name of a topic for messages
+ * @param isLeaving whether a partition is being moved out of the shard, has moved, or is deleted. A replica that no
+ *     longer has it need not read it; a reassignment verifies the records that it copies
  */
-record Comparison(Function<UUID, String> topicName) {
+record Comparison(Function<UUID, String> topicName, Predicate<PartitionId> isLeaving) {
     /** A problem: the replica computed its checksums at another entry. */
     static final String ELSEWHERE = "computed its checksums at a different log position; retry the verification";
 
@@ -79,7 +82,7 @@ record Comparison(Function<UUID, String> topicName) {
         return verdict.setAgreement(agreement).addAllDifferences(differences).build();
     }
 
-    private static String problem(ReplicaAnswer answer, boolean deep, long raftIndex) {
+    private String problem(ReplicaAnswer answer, boolean deep, long raftIndex) {
         if (!answer.problem().isEmpty()) {
             return answer.problem();
         }
@@ -183,7 +186,7 @@ record Comparison(Function<UUID, String> topicName) {
     }
 
     /** Whether, for every partition, all checksums begin at the same offset or all replicas were read completely. */
-    private static boolean isComparable(List<ReplicaAnswer> compared) {
+    private boolean isComparable(List<ReplicaAnswer> compared) {
         Map<PartitionId, Set<Long>> starts = new HashMap<>();
         for (ReplicaAnswer each : compared) {
             each.sums()
@@ -194,12 +197,12 @@ record Comparison(Function<UUID, String> topicName) {
                 .allMatch(each -> each.getValue().size() == 1 || isRead(each.getKey(), compared));
     }
 
-    private static boolean isRead(PartitionId id, List<ReplicaAnswer> compared) {
+    private boolean isRead(PartitionId id, List<ReplicaAnswer> compared) {
         return compared.stream().allMatch(each -> isRead(each, id));
     }
 
-    private static boolean isRead(ReplicaAnswer answer, PartitionId id) {
+    private boolean isRead(ReplicaAnswer answer, PartitionId id) {
         StoredSum stored = answer.stored().get(id);
-        return stored != null && stored.getWhole();
+        return stored == null ? isLeaving.test(id) : stored.getWhole();
     }
 }

@@ -13,6 +13,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.CheckReplicaRequest;
 import io.millrace.internal.v1.DamagedRun;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.v1.Agreement;
 import io.millrace.v1.ShardVerdict;
@@ -126,11 +127,22 @@ public final class Verification {
                 if (topic != null) {
                     request.setTopicId(IdBytes.of(topic.id()));
                 }
-                totals.end(verdict(shard, request, new Comparison(listener::topic), totals));
+                Comparison comparison = new Comparison(listener::topic, id -> isLeaving(id, shard.id()));
+                totals.end(verdict(shard, request, comparison, totals));
             }
         } finally {
             runs.release();
         }
+    }
+
+    private boolean isLeaving(PartitionId id, int shard) {
+        ClusterImage now = image.get();
+        Topic topic = now.topic(id.topic());
+        return topic == null
+                || topic.state() == Topic.State.DELETING
+                || now.layout().isReassigning(id)
+                || (id.number() < topic.partitions().size()
+                        && topic.partitions().get(id.number()).shard() != shard);
     }
 
     private ShardVerdict verdict(

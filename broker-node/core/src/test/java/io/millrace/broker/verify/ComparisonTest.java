@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class ComparisonTest {
     private static final PartitionId ID = new PartitionId(new UUID(1, 2), 0);
-    private static final Comparison COMPARISON = new Comparison(id -> "topic " + id);
+    private static final Comparison COMPARISON = new Comparison(id -> "topic " + id, id -> false);
 
     private static PartitionSum sum(long logEnd, long checksum, long checksumFrom) {
         return PartitionSum.newBuilder()
@@ -66,6 +66,18 @@ class ComparisonTest {
                 .containsExactly(1, 2, 3);
         assertThat(agreement(true, deep(1, sum(9, 5, 0), true, 5), deep(2, sum(9, 5, 0), true, 5)))
                 .isEqualTo(Agreement.EQUAL);
+    }
+
+    @Test
+    void aPartitionThatLeavesDuringTheRunNeedNotBeRead() {
+        Comparison leaving = new Comparison(id -> "topic " + id, ID::equals);
+        ReplicaAnswer read = deep(1, sum(9, 5, 0), true, 5);
+        List<ReplicaAnswer> answers = List.of(read, shallow(2, sum(9, 5, 0)));
+
+        assertThat(COMPARISON.of(3, true, answers).getAgreement()).isEqualTo(Agreement.INCOMPLETE);
+        assertThat(leaving.of(3, true, answers).getAgreement()).isEqualTo(Agreement.EQUAL);
+        assertThat(leaving.of(3, true, List.of(read, shallow(2, sum(9, 6, 0)))).getAgreement())
+                .isEqualTo(Agreement.DIFFERENT);
     }
 
     @Test
