@@ -12,9 +12,8 @@ import io.millrace.broker.admission.Lane;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.admin.DeadMessages;
+import io.millrace.broker.queue.admin.MessageScan;
 import io.millrace.broker.queue.admin.PageTurns;
-import io.millrace.broker.queue.admin.QueueBrowser;
-import io.millrace.broker.queue.admin.QueueBrowser.Browsed;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.state.queue.QueueChange.Kind;
@@ -95,6 +94,8 @@ public final class DeadLetterMoves {
         }
     }
 
+    private record Page(MessageScan.Step step, Map<Long, LogRecord> records) {}
+
     /** Passes over the dead messages of one queue, a page at a time, until none is left. One step runs at a time. */
     private final class Mover {
         private final QualifiedName name;
@@ -130,14 +131,7 @@ public final class DeadLetterMoves {
                 copiedTo.clear();
             }
             var unused = CompletableFuture.completedFuture(Caller.BROKER.in(name.namespace()))
-                    .thenCompose(caller -> core.browser().browse(caller, name.name(), 0, true, from, MAX_AT_ONCE, true))
-                    .thenApply(loaded -> {
-                        // A publish may wait for a full disk, and must not keep queues from reading meanwhile.
-                        try (loaded) {
-                            turn.loaded(loaded.grant().bytes());
-                            return loaded.value();
-                        }
-                    })
+                    .thenCompose(caller -> load(caller, from, turn))
                     .thenComposeAsync(page -> move(queue, page), calls)
                     .whenComplete((next, failure) -> {
                         turn.close();
@@ -153,16 +147,30 @@ public final class DeadLetterMoves {
                     });
         }
 
+        private CompletableFuture<Page> load(Caller caller, long from, PageTurns.Turn turn) {
+            MessageScan scan = MessageScan.ofRows(
+                    core, core.admin().get(caller, name.name()), 0, true, nanos.getAsLong() + TIMEOUT_NANOS);
+            MessageScan.Step step = scan.step(from).first(MAX_AT_ONCE);
+            return scan.recordsAsync(caller, step.messages()).thenApply(loaded -> {
+                // A publish may wait for a full disk, and must not keep queues from reading meanwhile.
+                try (loaded) {
+                    turn.loaded(loaded.grant().bytes());
+                    return new Page(step.within(loaded.value()), loaded.value().records());
+                }
+            });
+        }
+
         /** Copies a page and forgets its messages, except those that are kept. Returns where the next page begins. */
-        private CompletableFuture<OptionalLong> move(AmqpQueue queue, QueueBrowser.Page page) {
+        private CompletableFuture<OptionalLong> move(AmqpQueue queue, Page page) {
             Map<Long, CompletableFuture<Boolean>> copies = new LinkedHashMap<>();
-            for (Browsed one : page.messages()) {
-                LogRecord record = one.record();
+            for (QueueRecord state : page.step().messages()) {
+                LogRecord record = page.records().get(state.offset());
                 if (record != null) {
-                    copies.put(record.offset(), copy(queue, one.state(), record));
+                    copies.put(record.offset(), copy(queue, state, record));
                 }
             }
-            OptionalLong next = page.next();
+            long end = page.step().next();
+            OptionalLong next = end == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(end);
             return CompletableFuture.allOf(copies.values().toArray(CompletableFuture[]::new))
                     .thenApplyAsync(
                             all -> {

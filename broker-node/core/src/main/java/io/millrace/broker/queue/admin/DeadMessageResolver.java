@@ -117,7 +117,7 @@ public final class DeadMessageResolver {
             this.queue = queue;
             this.request = request;
             this.deadlineNanos = deadlineNanos;
-            this.scan = new MessageScan(
+            this.scan = MessageScan.atLeader(
                     core, queue, partition, isReturn() ? MessageView.VIEW_READY : MessageView.VIEW_DEAD, deadlineNanos);
             request.getRangesList()
                     .forEach(range -> open.add(

@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
@@ -13,6 +14,7 @@ import io.millrace.broker.queue.source.ReadMemory;
 import io.millrace.broker.queue.source.RecordSource;
 import io.millrace.broker.queue.source.RowCounts;
 import io.millrace.broker.queue.worker.UnackedMessage;
+import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.RecordFacts;
@@ -23,12 +25,13 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Finds the messages of a queue in one state, on a partition that this broker leads. It combines the leases at its start
- * with the current rows and log, and changes none of them. For one thread; blocks for up to its deadline.
+ * Finds the messages of a queue in one state, on one partition. It combines the leases at its start with the current rows
+ * and log, and changes none of them. For one thread; blocks for up to its deadline.
  */
 public final class MessageScan {
     private static final int STEP_MESSAGES = 1_000;
@@ -54,56 +57,115 @@ public final class MessageScan {
                             ? Long.MAX_VALUE
                             : rows.get(rows.size() - 1).offset() + 1);
         }
+
+        /** Leaves the messages after the first ones to the next step. */
+        public Step first(int count) {
+            return count < messages.size()
+                    ? new Step(messages.subList(0, count), messages.get(count).offset())
+                    : this;
+        }
+
+        /** Leaves the messages whose records did not fit into a read to the next step. */
+        public Step within(RecordSource.Selected read) {
+            return first((int)
+                    messages.stream().filter(one -> one.offset() < read.end()).count());
+        }
     }
 
-    /** Faults: UNKNOWN_PARTITION, NOT_LEADER, QUEUE_NOT_READY. */
-    public MessageScan(QueueCore core, Named queue, int partition, MessageView view, long deadlineNanos) {
+    private MessageScan(QueueCore core, Named queue, Place place, MessageView view, long deadlineNanos) {
         this.core = core;
         this.queue = queue;
-        this.place = core.admin().partitions().place(queue.topic(), partition);
+        this.place = place;
         this.source = new RecordSource(place, queue.queue().id());
         this.view = view;
         this.deadlineNanos = deadlineNanos;
+    }
+
+    /** Scans a partition that this broker leads. Faults: UNKNOWN_PARTITION, NOT_LEADER, QUEUE_NOT_READY. */
+    public static MessageScan atLeader(
+            QueueCore core, Named queue, int partition, MessageView view, long deadlineNanos) {
+        Place place = core.admin().partitions().place(queue.topic(), partition);
+        MessageScan scan = new MessageScan(core, queue, place, view, deadlineNanos);
         if (view != MessageView.VIEW_DEAD) {
             Waiting.await(
-                            core.dispatch().unacked(place, source.queue()),
+                            core.dispatch().unacked(place, queue.queue().id()),
                             place.resource(),
                             deadlineNanos,
                             core.admin().nanos())
-                    .forEach(one -> unacked.put(one.offset(), one));
+                    .forEach(one -> scan.unacked.put(one.offset(), one));
         }
+        return scan;
+    }
+
+    /**
+     * Scans the rows of this broker's replica, which needs no leader. Faults: UNKNOWN_PARTITION, SHARD_UNAVAILABLE.
+     *
+     * @param isDead true: dead messages; false: those with a row that are still to be delivered or settled
+     */
+    public static MessageScan ofRows(QueueCore core, Named queue, int partition, boolean isDead, long deadlineNanos) {
+        Shard replica = core.admin().replica(queue, partition);
+        return new MessageScan(
+                core,
+                queue,
+                new Place(queue.topic(), Partitions.idOf(queue.topic(), partition), replica),
+                isDead ? MessageView.VIEW_DEAD : MessageView.MESSAGE_VIEW_UNSPECIFIED,
+                deadlineNanos);
     }
 
     public Place place() {
         return place;
     }
 
-    /** Returns the leases by offset. Empty for a scan of dead messages. */
+    /** Returns the leases by offset. Empty for a scan of rows or of dead messages. */
     public Map<Long, UnackedMessage> unacked() {
         return Collections.unmodifiableMap(unacked);
     }
 
-    /** Scans a bounded range from an offset on. */
+    /** Scans a bounded range from an offset on. The times of the messages are dates, not shard times. */
     public Step step(long from) {
-        if (view == MessageView.VIEW_DEAD) {
-            return Step.of(place.shard().queues().dead(place.id(), source.queue(), from, STEP_MESSAGES));
-        }
-        if (view == MessageView.VIEW_UNACKED) {
-            return Step.of(unacked.tailMap(from).values().stream()
-                    .limit(STEP_MESSAGES)
-                    .map(this::leased)
-                    .toList());
-        }
-        try (Loaded<Step> loaded = load(memory -> waiting(from, memory))) {
-            return loaded.value();
-        }
+        Step step = find(from);
+        return new Step(
+                step.messages().stream()
+                        .map(one -> one.dated(place.shard().time()::date))
+                        .toList(),
+                step.next());
+    }
+
+    private Step find(long from) {
+        return switch (view) {
+            case VIEW_DEAD -> Step.of(place.shard().queues().dead(place.id(), source.queue(), from, STEP_MESSAGES));
+            case VIEW_UNACKED ->
+                Step.of(unacked.tailMap(from).values().stream()
+                        .limit(STEP_MESSAGES)
+                        .map(this::leased)
+                        .toList());
+            case VIEW_READY, VIEW_DELAYED -> {
+                try (Loaded<Step> loaded = load(memory -> waiting(from, memory))) {
+                    yield loaded.value();
+                }
+            }
+            default -> pendingRows(from);
+        };
+    }
+
+    private Step pendingRows(long from) {
+        return Step.of(place.shard().queues().goingOn(place.id(), source.queue(), from, STEP_MESSAGES));
     }
 
     /** Loads the records of the first messages, as far as the memory of one read allows. */
     public Loaded<RecordSource.Selected> records(Caller caller, List<QueueRecord> messages) {
+        return load(recordRead(caller, messages));
+    }
+
+    /** As {@link #records}, without blocking and without a deadline. */
+    public CompletableFuture<Loaded<RecordSource.Selected>> recordsAsync(Caller caller, List<QueueRecord> messages) {
+        return core.loader().load(place.resource(), recordRead(caller, messages));
+    }
+
+    private Function<ReadMemory, RecordSource.Selected> recordRead(Caller caller, List<QueueRecord> messages) {
         caller.require(Operation.READ, Resource.queue(queue.queue().name()));
         TreeSet<Long> offsets = new TreeSet<>(Lists.transform(messages, QueueRecord::offset));
-        return load(memory -> source.get(offsets, memory));
+        return memory -> source.get(offsets, memory);
     }
 
     private <T> Loaded<T> load(Function<ReadMemory, T> read) {
@@ -138,7 +200,7 @@ public final class MessageScan {
         read.forEachUnsettled((offset, terms, record) -> found.put(
                 offset, QueueRecord.delayed(new QueueChange.Delayed(offset, terms.dueMicros(), terms.facts()), 0)));
         // The rows are read last, so a message that gets one meanwhile is not missed.
-        Step rows = Step.of(place.shard().queues().goingOn(place.id(), source.queue(), from, STEP_MESSAGES));
+        Step rows = pendingRows(from);
         rows.messages().forEach(row -> found.put(row.offset(), row));
         long end = Math.min(rows.next(), read.isLast() ? Long.MAX_VALUE : read.next());
         long now = nowMicros();

@@ -9,8 +9,4 @@ public record QueueCore(
         QueueDeclares declares,
         QueueDispatch dispatch,
         DeadLetters deadLetters,
-        RecordLoader loader) {
-    public QueueBrowser browser() {
-        return new QueueBrowser(admin, loader);
-    }
-}
+        RecordLoader loader) {}

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.queue.admin.MessageScan;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
-import io.millrace.broker.queue.admin.QueueBrowser;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.source.Loaded;
 import io.millrace.broker.queue.source.RecordSource;
@@ -25,7 +24,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Answers BrowseQueue, with pages that are limited in count, bytes and time. Thread safe; blocks. */
@@ -39,7 +37,7 @@ record MessagePages(QueueCore queues, RemotePartitions remote, Deadlines deadlin
 
     private static final Duration WORK = Duration.ofMillis(400);
 
-    CompletableFuture<BrowseQueueResponse> browse(BrowseQueueRequest request) {
+    BrowseQueueResponse browse(BrowseQueueRequest request) {
         String resource = QueueEntry.resource(request.getQueue());
         int limit = request.getLimit() == 0 ? USUAL_PAGE : request.getLimit();
         if (limit < 1 || limit > LARGEST_PAGE || request.getFromOffset() < 0) {
@@ -49,41 +47,20 @@ record MessagePages(QueueCore queues, RemotePartitions remote, Deadlines deadlin
         if (request.getView() == MessageView.UNRECOGNIZED || request.getMaxValueBytes() < 0) {
             throw Faults.invalid(resource, "The view is unknown, or max_value_bytes is negative.");
         }
-        return request.getView() == MessageView.MESSAGE_VIEW_UNSPECIFIED
-                ? ofRows(request, limit)
-                : CompletableFuture.completedFuture(ofView(request, limit));
-    }
-
-    private CompletableFuture<BrowseQueueResponse> ofRows(BrowseQueueRequest request, int limit) {
-        var forwarded = remote.forward(
-                request.getQueue(), request.getPartition(), QueueServiceGrpc.getBrowseQueueMethod(), request);
-        if (forwarded.isPresent()) {
-            return CompletableFuture.completedFuture(forwarded.get());
-        }
-        return queues.browser()
-                .browse(
-                        Callers.current(),
-                        request.getQueue(),
-                        request.getPartition(),
-                        request.getDead(),
-                        request.getFromOffset(),
-                        limit,
-                        request.getWithContent())
-                .thenApply(MessagePages::page);
-    }
-
-    /** The response is serialized by the same thread, and counted by the server from then on. */
-    private static BrowseQueueResponse page(Loaded<QueueBrowser.Page> loaded) {
-        try (loaded) {
-            BrowseQueueResponse.Builder response = BrowseQueueResponse.newBuilder();
-            loaded.value().messages().forEach(one -> response.addMessages(QueueWire.browsed(one)));
-            loaded.value().next().ifPresent(response::setNextOffset);
-            return response.build();
-        }
-    }
-
-    private BrowseQueueResponse ofView(BrowseQueueRequest request, int limit) {
         Named queue = queues.admin().get(Callers.current(), request.getQueue());
+        return request.getView() == MessageView.MESSAGE_VIEW_UNSPECIFIED
+                ? atAnyReplica(queue, request.toBuilder().setLimit(limit).build())
+                : ofView(queue, request, limit);
+    }
+
+    private BrowseQueueResponse atAnyReplica(Named queue, BrowseQueueRequest request) {
+        int partition = request.getPartition();
+        return remote.forward(request.getQueue(), partition, QueueServiceGrpc.getBrowseQueueMethod(), request)
+                .orElseGet(() -> page(
+                        MessageScan.ofRows(queues, queue, partition, request.getDead(), deadlines.ofCall()), request));
+    }
+
+    private BrowseQueueResponse ofView(Named queue, BrowseQueueRequest request, int limit) {
         long endNanos = deadlines.ofCallAtMost(WORK);
         BrowseQueueResponse.Builder page = BrowseQueueResponse.newBuilder().setView(request.getView());
         BrowseQueueRequest.Builder next = request.toBuilder().setAllPartitions(false);
@@ -125,7 +102,9 @@ record MessagePages(QueueCore queues, RemotePartitions remote, Deadlines deadlin
                 request.getPartition(),
                 QueueServiceGrpc.getBrowseQueueMethod(),
                 request,
-                own -> scan(queue, own));
+                own -> page(
+                        MessageScan.atLeader(queues, queue, own.getPartition(), own.getView(), deadlines.ofCall()),
+                        own));
         if (page.getView() != request.getView()) {
             throw Faults.failed(
                     ErrorCode.UNSUPPORTED_VERSION,
@@ -136,9 +115,7 @@ record MessagePages(QueueCore queues, RemotePartitions remote, Deadlines deadlin
         return page;
     }
 
-    private BrowseQueueResponse scan(Named queue, BrowseQueueRequest request) {
-        MessageScan scan =
-                new MessageScan(queues, queue, request.getPartition(), request.getView(), deadlines.ofCall());
+    private BrowseQueueResponse page(MessageScan scan, BrowseQueueRequest request) {
         long endNanos = deadlines.ofCallAtMost(WORK);
         List<QueueRecord> found = new ArrayList<>();
         long next = request.getFromOffset();
@@ -147,29 +124,26 @@ record MessagePages(QueueCore queues, RemotePartitions remote, Deadlines deadlin
             found.addAll(step.messages());
             next = step.next();
         } while (next != Long.MAX_VALUE && found.size() < request.getLimit() && isBefore(endNanos));
-        List<BrowsedMessage> messages =
-                messages(scan, found.subList(0, Math.min(found.size(), request.getLimit())), request);
-        if (messages.size() < found.size()) {
-            next = found.get(messages.size()).offset();
-        }
+        MessageScan.Step wanted = new MessageScan.Step(found, next).first(request.getLimit());
+        List<BrowsedMessage> messages = messages(scan, wanted, request);
+        long end = wanted.first(messages.size()).next();
         BrowseQueueResponse.Builder page =
                 BrowseQueueResponse.newBuilder().setView(request.getView()).addAllMessages(messages);
-        return (next == Long.MAX_VALUE ? page : page.setNextOffset(next)).build();
+        return (end == Long.MAX_VALUE ? page : page.setNextOffset(end)).build();
     }
 
     /** Converts as many of the first messages as fit into a page. */
-    private static List<BrowsedMessage> messages(
-            MessageScan scan, List<QueueRecord> states, BrowseQueueRequest request) {
+    private static List<BrowsedMessage> messages(MessageScan scan, MessageScan.Step step, BrowseQueueRequest request) {
         if (!request.getWithContent()) {
-            return states.stream()
+            return step.messages().stream()
                     .map(state -> message(scan, state, null, request))
                     .toList();
         }
-        try (Loaded<RecordSource.Selected> loaded = scan.records(Callers.current(), states)) {
+        try (Loaded<RecordSource.Selected> loaded = scan.records(Callers.current(), step.messages())) {
             List<BrowsedMessage> messages = new ArrayList<>();
             long bytes = 0;
-            for (QueueRecord state : states) {
-                if (bytes >= PAGE_BYTES || state.offset() >= loaded.value().end()) {
+            for (QueueRecord state : step.within(loaded.value()).messages()) {
+                if (bytes >= PAGE_BYTES) {
                     break;
                 }
                 BrowsedMessage message =
@@ -183,9 +157,7 @@ record MessagePages(QueueCore queues, RemotePartitions remote, Deadlines deadlin
 
     private static BrowsedMessage message(
             MessageScan scan, QueueRecord state, @Nullable LogRecord record, BrowseQueueRequest request) {
-        QueueRecord dated = state.dated(scan.place().shard().time()::date);
-        BrowsedMessage.Builder wire =
-                QueueWire.browsed(new QueueBrowser.Browsed(request.getPartition(), dated, record)).toBuilder();
+        BrowsedMessage.Builder wire = QueueWire.browsed(request.getPartition(), state, record);
         UnackedMessage lease = scan.unacked().get(state.offset());
         if (lease != null) {
             wire.setUnackedMillis(lease.ageMillis());

@@ -247,7 +247,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     @Override
     public void browseQueue(BrowseQueueRequest request, StreamObserver<BrowseQueueResponse> responses) {
-        Unary.answerLater(responses, errors, () -> new MessagePages(queues, remote, deadlines).browse(request));
+        Unary.answer(responses, errors, () -> new MessagePages(queues, remote, deadlines).browse(request));
     }
 
     @Override

@@ -6,7 +6,6 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Backoff;
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
-import io.millrace.broker.queue.admin.QueueBrowser.Browsed;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
@@ -122,21 +121,19 @@ final class QueueWire {
         return wire;
     }
 
-    static BrowsedMessage browsed(Browsed one) {
-        QueueRecord state = one.state();
-        LogRecord record = one.record();
+    /** @param record null: it was not requested, or cannot be read */
+    static BrowsedMessage.Builder browsed(int partition, QueueRecord state, @Nullable LogRecord record) {
         QueueMessage.Builder message = record == null ? QueueMessage.newBuilder() : message(record);
         return BrowsedMessage.newBuilder()
                 .setState(state(state))
-                .setMessage(message.setPartition(one.partition())
+                .setMessage(message.setPartition(partition)
                         .setOffset(state.offset())
                         .setAttempt(state.attempt())
                         .setFailures(state.failures())
                         .setLastReason(state.reason()))
                 .setEnded(ended(state.ended()))
                 .setChangedAtMicros(state.changedMicros())
-                .setDueAtMicros(state.dueMicros())
-                .build();
+                .setDueAtMicros(state.dueMicros());
     }
 
     private static LeaseEnd ended(@Nullable Kind kind) {
