@@ -56,7 +56,7 @@ public final class BrokerDirectory {
             throw Faults.invalid(
                     "broker/" + id, "The cluster has no broker " + id + ". Its brokers are " + brokers.members() + ".");
         }
-        brokers.checkReachable(id);
+        brokers.checkAvailable(id);
         return BrokerWire.decode(brokers.leaders()
                 .callBroker(
                         id,

@@ -83,7 +83,7 @@ public final class Clients {
                 : Faults.unavailable(
                         "connection",
                         "The connection was not found, but brokers " + listing.missingBrokers()
-                                + " did not respond. Try again.");
+                                + " did not respond, or the upgrade of the cluster is not finalized.");
     }
 
     /** Starts to close a connection, and sends an AMQP client the reason. Fails as {@link #find} does. */

@@ -6,6 +6,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.leader.Retry;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -68,7 +69,8 @@ public final class QueueMeter {
 
     /** As {@link Messaging#statistics}. */
     public Map<String, QueueStatistics> statistics(Caller caller, List<String> names) {
-        long deadline = brokers.nanos().getAsLong() + RETRY_NANOS;
+        // A leader of an older release never answers, and the counts of the others must not wait for it.
+        long deadline = brokers.nanos().getAsLong() + (partitions.image().formats() < Formats.THIRD ? 0 : RETRY_NANOS);
         Retry retry = brokers.leaders().retry(ShardEntry.METADATA_SHARD);
         Map<String, QueueStatistics> all = new HashMap<>();
         while (true) {
@@ -89,7 +91,7 @@ public final class QueueMeter {
 
     private Map<String, QueueStatistics> collect(Namespace namespace, List<Named> queues) {
         Map<String, List<MeasuredQueue>> parts =
-                brokers.run(broker -> measureAt(broker, namespace, queues)).values().stream()
+                brokers.runInAnyFormats(broker -> measureAt(broker, namespace, queues)).values().stream()
                         .collect(Collectors.groupingBy(MeasuredQueue::getQueue));
         Map<String, QueueStatistics> complete = new HashMap<>();
         for (Named queue : queues) {

@@ -2,9 +2,13 @@ package io.millrace.broker.manage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.MethodDescriptor;
+import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.quota.QuotaSet;
 import java.util.List;
 import java.util.TreeMap;
@@ -14,7 +18,7 @@ class BrokerSurveyTest {
     @Test
     void anUnreachableBrokerIsReportedAsMissingWithoutACall() {
         LeaderClient leaders = LeaderClient.standalone(() -> 0);
-        ClusterImage image = withBrokers(1, 2, 3);
+        ClusterImage image = withBrokers(Formats.THIRD, 1, 2, 3);
         BrokerSurvey survey = new BrokerSurvey(() -> image, leaders, broker -> broker != 2, () -> 0);
 
         BrokerSurvey.Answers<Integer> answers = survey.run(broker -> List.of(broker));
@@ -23,7 +27,30 @@ class BrokerSurveyTest {
         assertThat(answers.missing()).containsExactly(2);
     }
 
-    private static ClusterImage withBrokers(int... ids) {
+    @Test
+    void otherBrokersAreQueriedOnlyInAFinalizedCluster() {
+        assertThat(surveyOfBrokerTwo(Formats.SECOND).run(List::of))
+                .isEqualTo(new BrokerSurvey.Answers<>(List.of(2), List.of(1, 3)));
+        assertThat(surveyOfBrokerTwo(Formats.SECOND).runInAnyFormats(List::of).values())
+                .containsExactly(1, 2, 3);
+        assertThat(surveyOfBrokerTwo(Formats.THIRD).run(List::of).values()).containsExactly(1, 2, 3);
+    }
+
+    private static BrokerSurvey surveyOfBrokerTwo(int formats) {
+        PeerTransport unused = new PeerTransport() {
+            @Override
+            public <Q, A> A call(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+                throw new AssertionError("The questions of this test make no calls");
+            }
+        };
+        return new BrokerSurvey(
+                () -> withBrokers(formats, 1, 2, 3),
+                LeaderClient.inCluster(2, new LeaderTable(), unused, () -> 0),
+                broker -> true,
+                () -> 0);
+    }
+
+    private static ClusterImage withBrokers(int formats, int... ids) {
         TreeMap<Integer, BrokerEntry> brokers = new TreeMap<>();
         for (int id : ids) {
             brokers.put(id, new BrokerEntry(id, "", List.of(), 0, BrokerEntry.State.ACTIVE, List.of(), 0));
@@ -37,7 +64,7 @@ class BrokerSurveyTest {
                 empty.topics(),
                 empty.slots(),
                 0,
-                empty.formats(),
+                formats,
                 empty.access(),
                 empty.namespaces(),
                 empty.layout(),

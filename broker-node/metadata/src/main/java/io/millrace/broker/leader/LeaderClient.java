@@ -88,6 +88,11 @@ public final class LeaderClient {
         return new Retry(leaders, shard);
     }
 
+    /** Whether a call to a broker stays in this process. */
+    public boolean isLocal(int broker) {
+        return peers == null || broker == self;
+    }
+
     /** Calls the handler of a method on a broker, which may be this one. Does not retry. */
     public <Q, A> A callBroker(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
         return peers == null || broker == self
