@@ -7,6 +7,9 @@ import io.millrace.amqp.queue.Replies;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.WorkerOptions;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
 import io.millrace.management.MessageRequest;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.util.ArrayList;
@@ -23,8 +26,12 @@ import java.util.function.LongSupplier;
 public final class BatchGet implements QueueWorker.Client {
     private static final int TIMEOUT_SECONDS = 30;
 
+    /** The caller holds a thread that other tenants need, so it must not wait long for its quota. */
+    private static final int THROTTLED_TIMEOUT_SECONDS = 3;
+
     private final QueueWorker worker;
     private final MessageRequest request;
+    private final int wantedBytes;
     private final CompletableFuture<List<Got>> result = new CompletableFuture<>();
     private final List<LeasedMessage> taken = new ArrayList<>();
     private final List<Got> truncated = new ArrayList<>();
@@ -74,12 +81,14 @@ public final class BatchGet implements QueueWorker.Client {
             DeliveryWindow window,
             MessageRequest request) {
         this.request = request;
+        this.wantedBytes = window.tenant().newReadThrottle().readBytes(MessageRequest.MAX_BYTES);
         this.worker = new QueueWorker(
                 queue, WorkerOptions.POLLING_LISTENER, new Host(loop, nanos, leader, window, this::ended), this);
     }
 
     /**
-     * Returns the messages once they are settled, or fails with an {@link AmqpException}. Called on any thread.
+     * Returns the messages once they are settled, or fails with an {@link AmqpException}. Under a quota it takes
+     * only what the rate allows without a long wait, or fails with OVERLOADED. Called on any thread.
      *
      * @param loop has one thread
      * @param window is charged with a message only until it has arrived
@@ -93,9 +102,19 @@ public final class BatchGet implements QueueWorker.Client {
             MessageRequest request) {
         BatchGet get = new BatchGet(queue, leader, loop, nanos, window, request);
         loop.execute(get.worker::start);
-        Future<?> timeout = loop.schedule(
-                () -> get.ended(Replies.noAnswer(queue.qualifiedName())), TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        Future<?> timeout = window.tenant().newReadThrottle().isLimited()
+                ? loop.schedule(() -> get.fail(throttled()), THROTTLED_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                : loop.schedule(
+                        () -> get.fail(Replies.noAnswer(queue.qualifiedName())), TIMEOUT_SECONDS, TimeUnit.SECONDS);
         return get.result.whenComplete((all, failure) -> timeout.cancel(false));
+    }
+
+    private static FaultException throttled() {
+        return Faults.failed(
+                ErrorCode.OVERLOADED,
+                "",
+                "The messages did not arrive within " + THROTTLED_TIMEOUT_SECONDS
+                        + " s, which is the limit under a bytes-out quota. They stay in the queue. Try again later.");
     }
 
     @Override
@@ -151,9 +170,9 @@ public final class BatchGet implements QueueWorker.Client {
         if (isOver) {
             return;
         }
-        if (mayHaveMore && taken.size() < request.count() && takenBytes < MessageRequest.MAX_BYTES) {
+        if (mayHaveMore && taken.size() < request.count() && takenBytes < wantedBytes) {
             takenBeforePull = taken.size();
-            worker.pull(new Credit(request.count() - taken.size(), MessageRequest.MAX_BYTES - takenBytes));
+            worker.pull(new Credit(request.count() - taken.size(), wantedBytes - takenBytes));
             return;
         }
         List<Got> all = new ArrayList<>();
@@ -175,6 +194,10 @@ public final class BatchGet implements QueueWorker.Client {
 
     @Override
     public void ended(AmqpException why) {
+        fail(why);
+    }
+
+    private void fail(RuntimeException why) {
         if (!isOver) {
             finish(Kind.RELEASE);
             result.completeExceptionally(why);
