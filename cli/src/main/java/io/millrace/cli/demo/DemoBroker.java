@@ -24,6 +24,7 @@ final class DemoBroker {
 
     private final List<String> command;
     private final Path directory;
+    private final String otherPorts;
     private final LongSupplier nanos;
     private final Object lock = new Object();
 
@@ -36,8 +37,12 @@ final class DemoBroker {
     private int port;
     private int httpPort;
 
-    /** @param command the command that starts a broker, without the broker's options */
-    DemoBroker(List<String> command, Path directory, LongSupplier nanos) {
+    /**
+     * @param command the command that starts a broker, without the broker's options
+     * @param servesAllProtocols whether Kafka and AMQP clients can connect, on free ports
+     */
+    DemoBroker(List<String> command, Path directory, boolean servesAllProtocols, LongSupplier nanos) {
+        this.otherPorts = servesAllProtocols ? "0" : "-1";
         this.command = List.copyOf(command);
         this.directory = directory;
         this.nanos = nanos;
@@ -60,9 +65,9 @@ final class DemoBroker {
                 "--http-port",
                 String.valueOf(httpPort),
                 "--kafka-port",
-                "-1",
+                otherPorts,
                 "--amqp-port",
-                "-1",
+                otherPorts,
                 "--ready-file",
                 ready.toString()));
         Process started = spawn(full);

@@ -32,7 +32,7 @@ public record DemoSession(Demo.Console console, Setup setup) {
                         + ": write, replay and verify flight events on a temporary broker");
         Flights flights = Flights.load(setup.events());
         Path directory = Files.createTempDirectory(setup.parent(), "millrace-demo-");
-        DemoBroker broker = new DemoBroker(setup.command(), directory, console.nanos());
+        DemoBroker broker = new DemoBroker(setup.command(), directory, setup.keep(), console.nanos());
         Thread hook = new Thread(() -> clear(broker, directory), "demo-cleanup");
         Runtime.getRuntime().addShutdownHook(hook);
         boolean keep = false;
@@ -92,6 +92,7 @@ public record DemoSession(Demo.Console console, Setup setup) {
         console.chapter("Next steps");
         if (kept) {
             console.say("Open the console: " + console.style().strong(broker.consoleUrl()));
+            console.say("Its overview has the addresses for Kafka and AMQP clients.");
             console.say("The broker is still running:");
             console.say("  export MILLRACE_BOOTSTRAP=" + broker.address());
             console.say("  " + millrace + " topic describe flights");
