@@ -9,6 +9,7 @@ import io.millrace.v1.DescribeQueueRequest;
 import io.millrace.v1.DescribeQueueResponse;
 import io.millrace.v1.Endpoint;
 import io.millrace.v1.MessageSettlement;
+import io.millrace.v1.MessageState;
 import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.SettleResult;
 import io.millrace.v1.WorkRequest;
@@ -112,11 +113,12 @@ final class FakeQueue extends QueueServiceGrpc.QueueServiceImplBase {
         return isOver
                 ? SettleResult.newBuilder()
                         .setError(new FaultCodec(1).encode(Fault.of(ErrorCode.LEASE_EXPIRED, "", "too late")))
+                        .setState(MessageState.MESSAGE_ACKED)
                         .build()
                 : SettleResult.getDefaultInstance();
     }
 
-    /** The lease of this message is over. */
+    /** The lease of this message is over, because it was acked. */
     synchronized void isOver(long offset) {
         over = offset;
     }

@@ -2,18 +2,30 @@ package io.millrace.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.millrace.client.queue.JobHandler;
+import io.millrace.client.queue.JobLoop;
+import io.millrace.client.queue.JobSettings;
 import io.millrace.testing.FullStage;
+import io.millrace.time.Time;
 import io.millrace.v1.MessageSettlement;
 import io.millrace.v1.Placement;
 import io.millrace.v1.SettleAs;
 import io.millrace.v1.WorkRequest;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A worker against brokers in memory. Broker 1 leads partition 0, the only one. */
 @Timeout(60)
@@ -122,6 +134,51 @@ class QueueWorkerTest {
         return first.queue.next(WorkRequest::hasSettle).getSettle().getSettlementsList().stream()
                 .map(one -> one.getOffset() + "-" + (one.hasToOffset() ? one.getToOffset() : one.getOffset() + 1))
                 .toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anAckThatOvertakesAnExtensionInterruptsOnlyAHandlerWithoutATransaction(boolean isTransactional)
+            throws Exception {
+        AtomicLong skipped = new AtomicLong();
+        CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
+        JobHandler handler = messages -> {
+            if (messages.get(0).getOffset() == 0) {
+                begun.countDown();
+                Uninterruptibles.awaitUninterruptibly(end);
+                interrupted.complete(Thread.interrupted());
+            } else {
+                end.countDown();
+            }
+            return JobHandler.Outcome.DONE;
+        };
+        JobLoop loop = new JobLoop(
+                client.cluster(),
+                new JobSettings("q", FakeQueue.TOPIC, "test", 2, 1, TimeUnit.SECONDS.toNanos(20), 0, isTransactional),
+                handler,
+                Time.of(InstantSource.system(), () -> System.nanoTime() + skipped.get()),
+                System::nanoTime,
+                client.random(),
+                Executors.newFixedThreadPool(2),
+                "worker");
+        try (QueueWorker worker = new QueueWorker(loop)) {
+            loop.start();
+            first.queue.next(WorkRequest::hasCredit);
+            first.queue.deliver(0, 1);
+            begun.await();
+            first.queue.isOver(0);
+
+            skipped.set(TimeUnit.SECONDS.toNanos(10)); // half of the lease
+            assertThat(first.queue
+                            .next(WorkRequest::hasSettle)
+                            .getSettle()
+                            .getSettlements(0)
+                            .getSettleAs())
+                    .isEqualTo(SettleAs.EXTEND);
+            first.queue.deliver(1, 1); // arrives after the refusal
+
+            assertThat(interrupted.get()).isNotEqualTo(isTransactional);
+        }
     }
 
     @Test

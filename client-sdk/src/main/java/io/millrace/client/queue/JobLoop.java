@@ -14,6 +14,7 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
 import io.millrace.time.Time;
+import io.millrace.v1.MessageState;
 import io.millrace.v1.QueueMessage;
 import io.millrace.v1.SettleAs;
 import io.millrace.v1.SettleResult;
@@ -453,7 +454,8 @@ public final class JobLoop {
         Fault fault = result.hasError() ? FaultCodec.decode(result.getError()) : null;
         boolean isExtension = said.as() == SettleAs.EXTEND;
         job.extending(false);
-        if (fault == null) {
+        // A commit can overtake a settlement. If the ack was another worker's, the handler's own commit is refused.
+        if (fault == null || (settings.isTransactional() && result.getState() == MessageState.MESSAGE_ACKED)) {
             if (isExtension) {
                 job.extended(said.atNanos() + leaseNanos, line);
             } else {
