@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.Network;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
@@ -22,6 +23,16 @@ final class UsualPortsIT {
                 .port(port)
                 .with("--set", "kafka.port=auto", "--set", "amqp.port=auto")
                 .start();
+    }
+
+    @Test
+    void aTestClusterOnLoopbackLeavesThemFree() {
+        try (ForkedCluster cluster = ForkedCluster.empty(directory, 1, client -> client)) {
+            cluster.useSeeds(1);
+            cluster.join();
+            cluster.awaitHealthy();
+            assertThat(cluster.log(1)).content().doesNotContain("127.0.0.1:5672", "Port 5672");
+        }
     }
 
     @Test

@@ -236,6 +236,10 @@ public final class ForkedCluster implements AutoCloseable {
             // Other addresses than loopback: a new cluster would be secured. The first release has no such setting.
             set(options, "security", "off");
         }
+        if (!network.hasFaults() && !runsFirstRelease(id)) {
+            // Without network namespaces, the default AMQP ports are those of this machine.
+            set(options, "amqp.port", "-1");
+        }
         set(options, "cluster.port", Integer.toString(own[2]));
         set(options, "cluster.raft-port", Integer.toString(own[3]));
         set(options, "cluster.payload-port", Integer.toString(own[4]));
@@ -251,7 +255,7 @@ public final class ForkedCluster implements AutoCloseable {
                 builds.getOrDefault(id, Installation.launcher()), home(id), wrapper, heap, options, environment);
     }
 
-    /** The first release had no listener for Kafka's clients. */
+    /** The first release had no listeners for Kafka and AMQP clients. */
     private boolean runsFirstRelease(int id) {
         Path launcher = builds.get(id);
         return launcher != null
