@@ -227,7 +227,7 @@ public final class TransactionCoordinator {
     private <T> CompletableFuture<T> checked(
             Caller caller, String id, Function<QualifiedName, CompletableFuture<T>> request) {
         try {
-            Formats.require(Formats.THIRD, partitions.image(), "A transaction");
+            partitions.requireFormats(Formats.THIRD, "A transaction");
             return request.apply(qualify(caller, Operation.WRITE, id));
         } catch (FaultException e) {
             return CompletableFuture.failedFuture(e);

@@ -8,6 +8,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.KafkaError;
+import io.millrace.kafka.fault.TransactionErrors;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -72,10 +73,10 @@ record FindCoordinator(KafkaCore core) implements Api.Handler<FindCoordinatorReq
         if (type == TRANSACTION) {
             try {
                 call.caller().check(Operation.DESCRIBE, Resource.transaction(key));
-                Formats.require(Formats.THIRD, core.image(), "A transaction");
+                core.core().partitions().requireFormats(Formats.THIRD, "A transaction");
             } catch (FaultException e) {
-                // With any other code, some clients would retry forever.
-                return found.setErrorCode(KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
+                // A lasting refusal is an authorization failure: with any other code, some clients would retry forever.
+                return found.setErrorCode(TransactionErrors.code(e, false))
                         .setErrorMessage(
                                 e.fault().code() == ErrorCode.NOT_AUTHORIZED
                                         ? "The user is not authorized to describe this transactional ID."

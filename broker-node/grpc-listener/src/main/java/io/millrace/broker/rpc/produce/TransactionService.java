@@ -167,7 +167,7 @@ public final class TransactionService extends TransactionServiceGrpc.Transaction
             Function<Caller, CompletableFuture<A>> here) {
         Forwarding others = ForwardMark.isOnCurrentCall() ? forwarding : null;
         Function<Caller, CompletableFuture<A>> call = caller -> {
-            Formats.require(Formats.THIRD, partitions.image(), "A transaction");
+            partitions.requireFormats(Formats.THIRD, "A transaction");
             int leader = others == null ? Forwarding.HERE : others.leader(partitions.home(caller.qualify(id)));
             return others == null || leader == Forwarding.HERE
                     ? here.apply(caller)

@@ -27,9 +27,13 @@ public final class Formats {
      * Checks that the cluster writes the formats that an operation needs.
      *
      * @param operation begins the message, such as "Adding partitions"
-     * @throws io.millrace.error.FaultException UNSUPPORTED_VERSION
+     * @throws io.millrace.error.FaultException UNSUPPORTED_VERSION; SHARD_UNAVAILABLE while the formats are unknown, as after a start
      */
     public static void require(int needed, ClusterImage image, String operation) {
+        // The first broker registers after the formats of a new cluster are set.
+        if (image.formats() < needed && image.brokers().isEmpty()) {
+            throw Faults.unavailable("cluster", "This broker does not have the cluster's metadata yet. Try again.");
+        }
         if (image.formats() < needed) {
             throw Faults.failed(
                     ErrorCode.UNSUPPORTED_VERSION,

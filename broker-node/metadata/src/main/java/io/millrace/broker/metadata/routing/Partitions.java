@@ -5,6 +5,7 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.Namespace;
@@ -68,6 +69,13 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
             throw Faults.unavailable(resource, "This broker's metadata may be out of date. Try again.");
         }
         return images.get();
+    }
+
+    /** As {@link Formats#require}. The fault is retriable while this broker may have old metadata. */
+    public void requireFormats(int needed, String operation) {
+        if (images.get().formats() < needed) {
+            Formats.require(needed, currentImage("cluster"), operation);
+        }
     }
 
     /** Returns a topic that is LIVE. */

@@ -38,6 +38,11 @@ public final class ClusterImageTest {
         return changed(BrokerTransitions.form(ClusterImage.EMPTY, CLUSTER, shards));
     }
 
+    /** Returns a cluster with formats 1 whose first broker has registered. */
+    public static ClusterImage registered() {
+        return changed(BrokerTransitions.register(formed(1), BrokerEntry.of(1, 1, "", "localhost", 1, null)));
+    }
+
     public static NewTopic topic(long id, String name, int partitions) {
         return new NewTopic(
                 new UUID(2, id),
@@ -77,8 +82,17 @@ public final class ClusterImageTest {
     }
 
     @Test
+    void theFormatsAreUnknownUntilABrokerHasRegistered() {
+        for (ClusterImage image : List.of(ClusterImage.EMPTY, formed(1))) {
+            assertThatExceptionOfType(FaultException.class)
+                    .isThrownBy(() -> Formats.require(Formats.THIRD, image, "A transaction"))
+                    .matches(refused -> refused.fault().code().isRetryable());
+        }
+    }
+
+    @Test
     void whatNeedsNewerFormatsNamesTheCommandThatAllowsThem() {
-        ClusterImage image = formed(1);
+        ClusterImage image = registered();
         assertThatExceptionOfType(FaultException.class)
                 .isThrownBy(() -> Formats.require(Formats.SECOND, image, "Adding partitions"))
                 .withMessageContaining("Adding partitions needs formats 2")

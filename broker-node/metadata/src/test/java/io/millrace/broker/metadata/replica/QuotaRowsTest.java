@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.replica;
 
 import static io.millrace.broker.metadata.image.ClusterImageTest.changed;
 import static io.millrace.broker.metadata.image.ClusterImageTest.formed;
+import static io.millrace.broker.metadata.image.ClusterImageTest.registered;
 import static io.millrace.broker.metadata.image.ClusterImageTest.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -110,7 +111,7 @@ final class QuotaRowsTest {
     @Test
     void invalidChangesAreRefusedAsAWhole() {
         assertThat(apply(limited, ALL)).isInstanceOf(Outcome.Unchanged.class);
-        assertThat(fault(apply(formed(1), ALL)).message()).contains("cluster finalize");
+        assertThat(fault(apply(registered(), ALL)).message()).contains("cluster finalize");
         Map.of(
                         IN,
                         0,
