@@ -43,6 +43,7 @@ public final class Metrics implements AutoCloseable {
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final JvmGcMetrics gc = new JvmGcMetrics();
     private final RecentTimes recentForces = new RecentTimes();
+    private final Set<Integer> shards = ConcurrentHashMap.newKeySet();
 
     public Metrics() {
         new JvmMemoryMetrics().bindTo(registry);
@@ -195,11 +196,14 @@ public final class Metrics implements AutoCloseable {
     }
 
     /**
-     * Registers the metrics that a shard itself keeps, also after the shard is reopened.
+     * Registers the metrics that a shard itself keeps. They outlast the replica, so a repeated call has no effect.
      *
      * @param open null: the shard has no replica here now
      */
     public void shard(int id, Supplier<@Nullable Shard> open) {
+        if (!shards.add(id)) {
+            return;
+        }
         ShardMeters shard = new ShardMeters(tags(id), open);
         shard.counter(
                 "millrace.shard.appended.bytes",

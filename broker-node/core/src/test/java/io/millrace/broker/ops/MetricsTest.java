@@ -2,10 +2,15 @@ package io.millrace.broker.ops;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.lang.ref.WeakReference;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 class MetricsTest {
     /** The registry holds what it reads counters from weakly: a function that nobody else holds must not be it. */
@@ -18,6 +23,24 @@ class MetricsTest {
             collectGarbage();
             figure.set(2);
             assertThat(metrics.scrape()).contains("millrace_test_total 2.0");
+        }
+    }
+
+    @Test
+    void aShardThatIsOpenedAgainCausesNoWarning() {
+        Logger log = (Logger) LoggerFactory.getLogger(MeterRegistry.class);
+        ListAppender<ILoggingEvent> warnings = new ListAppender<>();
+        warnings.start();
+        log.addAppender(warnings);
+        try (Metrics metrics = new Metrics()) {
+            metrics.shard(77, () -> null);
+            metrics.shard(77, () -> null);
+
+            assertThat(metrics.value("millrace.shard.partitions")).isZero();
+            assertThat(warnings.list)
+                    .noneMatch(event -> event.getFormattedMessage().contains("shard=77"));
+        } finally {
+            log.detachAppender(warnings);
         }
     }
 
