@@ -1,6 +1,7 @@
 package io.millrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.StatusRuntimeException;
@@ -14,6 +15,7 @@ import io.millrace.v1.DescribeClusterResponse;
 import io.millrace.v1.ErrorCode;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.ReplicaDescription;
+import io.millrace.v1.SetReplicationRequest;
 import io.millrace.v1.ShardDescription;
 import io.millrace.v1.ShardMove;
 import io.millrace.v1.TopicDescription;
@@ -28,6 +30,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -328,6 +331,29 @@ final class PlacementTest {
     }
 
     @Test
+    @FullStage
+    void aReplicationThatNoRespondingBrokerCanCompleteIsRefused() {
+        try (TestCluster cluster = TestCluster.start(directory, 3)) {
+            SetReplicationRequest three =
+                    SetReplicationRequest.newBuilder().setReplication(3).build();
+            Supplier<?> request = () -> cluster.broker(1).admin().setReplication(three);
+            Awaitility.await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> request.get() != null);
+            cluster.stop(3);
+            Awaitility.await("a repetition")
+                    .atMost(Duration.ofMinutes(1))
+                    .ignoreExceptions()
+                    .until(() -> request.get() != null);
+
+            // As if the broker had failed before this shard was assigned to it.
+            cluster.broker(1).broker.core().metadata().brokers().place(1, List.of(1, 2));
+
+            assertThat(TestBroker.detail(catchThrowableOfType(StatusRuntimeException.class, request::get))
+                            .getCode())
+                    .isEqualTo(ErrorCode.REPLICATION_UNSUPPORTED);
+        }
+    }
+
+    @Test
     void whatCannotBeIsRefused() {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             assertThat(refusal(cluster, 1, BrokerChange.ADD, 9)).isEqualTo(ErrorCode.UNKNOWN_BROKER);
@@ -347,6 +373,11 @@ final class PlacementTest {
                                     .setBroker(1)
                                     .build()));
             assertThat(TestBroker.detail(refused).getCode()).isEqualTo(ErrorCode.INVALID_REQUEST);
+            assertThatThrownBy(() -> alone.admin()
+                            .setReplication(SetReplicationRequest.newBuilder()
+                                    .setReplication(3)
+                                    .build()))
+                    .hasMessageContaining("This broker is standalone");
         }
     }
 }

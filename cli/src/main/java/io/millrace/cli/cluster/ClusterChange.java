@@ -3,15 +3,21 @@ package io.millrace.cli.cluster;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Quantities;
+import io.millrace.cli.output.Figures;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.RetriableException;
 import io.millrace.text.Durations;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import picocli.CommandLine.Option;
 
 /** A command that changes which brokers have replicas, and shows the moves that result. */
@@ -33,9 +39,9 @@ abstract class ClusterChange extends ClientCommand {
     /** Prints the planned moves, and waits for them if {@code --wait} is set. */
     protected final ExitCode follow(MillraceClient client, String what, List<ClusterDescription.Move> moves)
             throws InterruptedException {
-        print(what + (moves.isEmpty() ? ": no shards to move" : ": " + moves.size() + " shards to move"));
-        moves.forEach(
-                move -> print("  shard " + move.shard() + ": broker " + list(move.from()) + " -> " + list(move.to())));
+        print(what
+                + (moves.isEmpty() ? ": no shards to move" : ": " + Figures.count(moves.size(), "shard") + " to move"));
+        byShard(moves, ClusterChange::route).forEach(line -> print("  " + line));
         return isWaiting ? await(client) : ExitCode.OK;
     }
 
@@ -44,17 +50,36 @@ abstract class ClusterChange extends ClientCommand {
         return Optional.empty();
     }
 
-    private static String list(List<Integer> brokers) {
-        return brokers.isEmpty()
-                ? "-"
-                : String.join(", ", brokers.stream().map(String::valueOf).toList());
+    /** Returns a line for each text, with the shards that it applies to. */
+    static List<String> byShard(List<ClusterDescription.Move> moves, Function<ClusterDescription.Move, String> text) {
+        Map<String, List<Integer>> shards = new LinkedHashMap<>();
+        moves.forEach(move -> shards.computeIfAbsent(text.apply(move), any -> new ArrayList<>())
+                .add(move.shard()));
+        return shards.entrySet().stream()
+                .map(one -> list("shard", one.getValue()) + ": " + one.getKey())
+                .toList();
+    }
+
+    static String route(ClusterDescription.Move move) {
+        String from = list("broker", move.from());
+        String to = list("broker", move.to());
+        if (move.from().isEmpty()) {
+            return "copy to " + to;
+        }
+        return move.to().isEmpty() ? "remove from " + from : "move from " + from + " to " + to;
+    }
+
+    private static String list(String noun, List<Integer> ids) {
+        return noun
+                + (ids.size() == 1 ? " " : "s ")
+                + String.join(", ", ids.stream().map(String::valueOf).toList());
     }
 
     private ExitCode await(MillraceClient client) throws InterruptedException {
         long start = terminal.nanos().getAsLong();
-        String said = "";
+        List<String> said = List.of();
         while (true) {
-            String state;
+            List<String> state;
             try {
                 Optional<String> further = furtherWork(client); // first, because its last step may move replicas
                 ClusterDescription cluster = client.admin().describeCluster();
@@ -63,19 +88,13 @@ abstract class ClusterChange extends ClientCommand {
                     return ExitCode.OK;
                 }
                 state = cluster.moves().isEmpty()
-                        ? further.orElse("")
-                        : String.join(
-                                "; ",
-                                cluster.moves().stream()
-                                        .map(move -> "shard " + move.shard() + ": " + move.state())
-                                        .toList());
+                        ? further.filter(line -> !line.isEmpty()).stream().toList()
+                        : byShard(cluster.moves(), ClusterDescription.Move::state);
             } catch (RetriableException e) {
-                state = String.valueOf(e.getMessage());
+                state = List.of(String.valueOf(e.getMessage()));
             }
-            if (!state.isEmpty() && !state.equals(said)) {
-                printError(state);
-                said = state;
-            }
+            state.stream().filter(Predicate.not(said::contains)).forEach(this::printError);
+            said = state;
             if (terminal.nanos().getAsLong() - start > TimeUnit.MILLISECONDS.toNanos(patience.toMillis())) {
                 printError("timed out after " + Durations.format(patience) + "; the moves continue in the background");
                 return ExitCode.UNAVAILABLE;
@@ -86,11 +105,12 @@ abstract class ClusterChange extends ClientCommand {
 
     /**
      * Returns whether the leader of each shard has responded. No other broker can report that a shard's replicas are not
-     * in place yet.
+     * in place yet. A broker that has just started may know no brokers and no shards.
      */
     static boolean isWhole(ClusterDescription cluster) {
-        return cluster.shards().stream()
-                .allMatch(shard -> cluster.brokers().stream()
-                        .anyMatch(broker -> broker.id() == shard.leader() && broker.reachable()));
+        return !cluster.brokers().isEmpty()
+                && cluster.shards().stream()
+                        .allMatch(shard -> cluster.brokers().stream()
+                                .anyMatch(broker -> broker.id() == shard.leader() && broker.reachable()));
     }
 }

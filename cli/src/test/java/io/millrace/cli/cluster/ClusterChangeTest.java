@@ -42,9 +42,30 @@ final class ClusterChangeTest {
     }
 
     @Test
+    void shardsWithTheSameMoveOrStateShareALine() {
+        List<ClusterDescription.Move> moves = List.of(
+                new ClusterDescription.Move(0, List.of(), List.of(4, 5), "copying", false),
+                new ClusterDescription.Move(1, List.of(), List.of(4, 5), "waiting", true),
+                new ClusterDescription.Move(2, List.of(3), List.of(4), "waiting", true),
+                new ClusterDescription.Move(3, List.of(5), List.of(), "waiting", true));
+
+        assertThat(ClusterChange.byShard(moves, ClusterChange::route))
+                .containsExactly(
+                        "shards 0, 1: copy to brokers 4, 5",
+                        "shard 2: move from broker 3 to broker 4",
+                        "shard 3: remove from broker 5");
+        assertThat(ClusterChange.byShard(moves, ClusterDescription.Move::state))
+                .containsExactly("shard 0: copying", "shards 1, 2, 3: waiting");
+    }
+
+    @Test
     void theAbsenceOfMovesCountsOnlyIfEveryLeaderHasResponded() {
         assertThat(ClusterChange.isWhole(cluster(1, true))).isTrue();
         assertThat(ClusterChange.isWhole(cluster(1, false))).isFalse();
         assertThat(ClusterChange.isWhole(cluster(-1, true))).isFalse();
+        assertThat(ClusterChange.isWhole(
+                        new ClusterDescription("", List.of(), List.of(), List.of(), List.of(), "", 1, 1, null)))
+                .as("a broker without metadata")
+                .isFalse();
     }
 }

@@ -18,6 +18,7 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -46,6 +47,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
     }
 
     private List<Move> add(int broker) {
+        checkNotStandalone();
         if (known(broker).state() == BrokerEntry.State.REMOVED) {
             Formats.require(Formats.THIRD, metadata.image(), "Adding a removed broker again");
         } else {
@@ -66,6 +68,15 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
         return place(before, placement);
     }
 
+    private void checkNotStandalone() {
+        Collection<BrokerEntry> brokers = metadata.image().brokers().values();
+        if (brokers.size() == 1 && brokers.iterator().next().peer() == null) {
+            throw Faults.invalid(
+                    "cluster",
+                    "This broker is standalone. To grow it into a cluster, restart it and start two new brokers, all with the same cluster.seeds.");
+        }
+    }
+
     private boolean isDown(int broker) {
         return !health.glance().reachable().contains(broker)
                 && !health.look().reachable().contains(broker);
@@ -83,19 +94,24 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
             throw Faults.invalid("cluster", "The replication must be 3 or 5, not " + replication + ".");
         }
         Formats.require(Formats.THIRD, metadata.image(), "Changing the replication");
+        checkNotStandalone();
         Set<Integer> responding = health.look().reachable();
         long available = metadata.image().brokers().values().stream()
                 .filter(broker -> broker.state() == BrokerEntry.State.ACTIVE
                         && broker.peer() != null
                         && responding.contains(broker.id()))
                 .count();
-        if (available < replication && replication != ShardChanges.wantedReplication(metadata.image())) {
+        // Without a move for each missing replica, the caller would conclude that the replicas exist.
+        boolean isAssigned = replication == ShardChanges.wantedReplication(metadata.image())
+                && metadata.image().shards().values().stream()
+                        .allMatch(shard -> shard.replicas().size() == replication);
+        if (available < replication && !isAssigned) {
             throw Faults.failed(
                     ErrorCode.REPLICATION_UNSUPPORTED,
                     "cluster",
                     "Replication " + replication + " needs " + replication
                             + " cluster members that are active and respond, but there are " + available
-                            + ". Start more brokers first.");
+                            + ". Start more brokers, or try again when those that are starting have joined.");
         }
         ClusterImage image = metadata.scale().setReplication(replication);
         List<Move> placed = place(image, Spread.resized(image, replication, responding));

@@ -47,6 +47,17 @@ public interface ClusterHealth {
         }
 
         /**
+         * Returns the leader that this broker last heard of; -1 if that has answered, and no broker leads the shard. The
+         * moves of such a shard are unknown.
+         */
+        public int leader(int shard, int heard) {
+            boolean isLed = brokers.keySet().stream()
+                    .map(broker -> replica(shard, broker))
+                    .anyMatch(state -> state != null && state.leading());
+            return isComplete && !isLed && brokers.containsKey(heard) ? -1 : heard;
+        }
+
+        /**
          * Returns the last entry that the leader has applied, or else this broker's own replica; 0: neither is known.
          */
         public long appliedIndex(int shard, int leader, int self) {

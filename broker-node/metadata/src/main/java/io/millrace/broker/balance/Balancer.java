@@ -133,13 +133,13 @@ public final class Balancer {
         }
         List<Integer> creating = ShardCount.inState(image, ShardEntry.State.CREATING);
         if (!creating.isEmpty()) {
-            return Decision.waiting("Shards " + creating + " are being created.", true);
+            return Decision.waiting("The cluster is creating " + shards(creating.size()) + ".", true);
         }
         int missing = count.missing(image);
         if (missing == 0) {
             return Decision.NONE;
         }
-        String change = Math.abs(missing) + " shard(s) will be " + (missing > 0 ? "added" : "removed");
+        String change = shards(Math.abs(missing)) + " will be " + (missing > 0 ? "added" : "removed");
         if (obstacle.isPresent()) {
             return Decision.waiting(change + ", but not while " + obstacle.get() + ".", false);
         }
@@ -151,6 +151,10 @@ public final class Balancer {
         return missing > 0
                 ? Decision.of(count.additions(image, seen.roomBytes().keySet()))
                 : retire(image, seen, -missing);
+    }
+
+    private static String shards(int count) {
+        return count + (count == 1 ? " shard" : " shards");
     }
 
     private static List<Action> endRetirements(ClusterImage image) {
@@ -193,8 +197,8 @@ public final class Balancer {
         }
         return actions.isEmpty()
                 ? Decision.waiting(
-                        surplus
-                                + " surplus shard(s) stay, because every shard has partitions that the balancer cannot move.",
+                        shards(surplus)
+                                + " cannot be removed, because every shard has partitions that the balancer cannot move.",
                         false)
                 : Decision.of(actions);
     }

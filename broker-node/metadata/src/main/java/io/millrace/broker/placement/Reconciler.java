@@ -208,7 +208,7 @@ public final class Reconciler {
     private @Nullable String copying(int id, Set<Seat> missing) {
         return missing.stream()
                 .filter(seat -> seen.copying(seat, id) != null)
-                .map(seat -> "broker " + seat.broker() + " " + seen.copying(seat, id))
+                .map(seat -> "the replica on broker " + seat.broker() + " " + seen.copying(seat, id))
                 .findFirst()
                 .orElse(null);
     }

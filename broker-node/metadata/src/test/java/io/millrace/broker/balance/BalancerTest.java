@@ -129,7 +129,7 @@ final class BalancerTest {
         cluster.growTo(6);
         cluster.runMinutes(1);
         assertThat(cluster.actions).isEmpty();
-        assertWaits("3 shard(s) will be added");
+        assertWaits("3 shards will be added");
 
         cluster.runToRest();
 
@@ -280,7 +280,7 @@ final class BalancerTest {
                 .isEqualTo(cluster.image.servingShards())
                 .containsExactly(1, 2, 3, 4, 5);
         assertWaits("Shard 5 cannot be removed");
-        assertWaits("2 surplus shard(s) stay");
+        assertWaits("2 shards cannot be removed");
     }
 
     @Test

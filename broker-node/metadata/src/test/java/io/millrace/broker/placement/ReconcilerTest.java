@@ -235,7 +235,7 @@ final class ReconcilerTest {
         assertThat(plan.steps()).isEmpty();
         assertThat(plan.moves())
                 .singleElement()
-                .matches(move -> move.state().equals("broker 4 is copied: 1 of 9 MiB"))
+                .matches(move -> move.state().equals("the replica on broker 4 is copied: 1 of 9 MiB"))
                 .matches(move -> !move.waits());
 
         brokers.put(4, new Seen.Broker(1, Map.of(), Map.of(1, 700L), Map.of(), Map.of()));

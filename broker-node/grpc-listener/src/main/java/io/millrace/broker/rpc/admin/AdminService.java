@@ -542,7 +542,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         ShardDescription.Builder description = ShardDescription.newBuilder()
                 .setId(entry.id())
                 .setKind(entry.kind().name().toLowerCase(Locale.ROOT))
-                .setLeader(leader.broker())
+                .setLeader(view.leader(entry.id(), leader.broker()))
                 .setTerm(leader.term())
                 .setAppliedIndex(view.appliedIndex(entry.id(), leader.broker(), settings.brokerId()));
         for (int broker : entry.replicas()) {
