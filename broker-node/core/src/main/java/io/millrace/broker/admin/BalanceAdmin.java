@@ -104,6 +104,9 @@ public record BalanceAdmin(MetadataShard metadata, Partitions partitions, LoadSu
         if (bySource.isEmpty()) {
             return new MoveState(running == null || !running.hasTopic(topic.id()), previous);
         }
+        ReassignmentChanges.checkTarget(image, target).ifPresent(why -> {
+            throw Faults.invalid("shard/" + target, why);
+        });
         bySource.keySet().removeIf(source -> image.layout().reassignmentOf(source) != null);
         if (running != null || bySource.isEmpty()) {
             return waiting;

@@ -1,6 +1,10 @@
 package io.millrace.broker.reassign;
 
 import com.google.common.primitives.Ints;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.admission.Lane;
 import io.millrace.broker.host.RatePace;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.RetryPolicy;
@@ -11,12 +15,15 @@ import io.millrace.internal.v1.ImportRequest;
 import io.millrace.internal.v1.ImportResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.replication.shard.Shard;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** The call that carries imports to the leader of a target shard, and its throttle. Thread safe; calls block. */
 public final class Imports {
     private final Appends appends;
+    private final Admission admission;
     private final LeaderClient leaders;
     private final LongSupplier nanos;
     private final RatePace pace;
@@ -26,8 +33,10 @@ public final class Imports {
     private final ReentrantLock turns = new ReentrantLock(true);
 
     /** Registers the handler of the call. */
-    public Imports(Appends appends, LeaderClient leaders, long bytesPerSecond, LongSupplier nanos) {
+    public Imports(
+            Appends appends, Admission admission, LeaderClient leaders, long bytesPerSecond, LongSupplier nanos) {
         this.appends = appends;
+        this.admission = admission;
         this.leaders = leaders;
         this.nanos = nanos;
         this.bytesPerSecond = bytesPerSecond;
@@ -63,7 +72,18 @@ public final class Imports {
         String resource = "shard/" + request.getShard();
         Shard target = appends.partitions().shard(request.getShard());
         appends.requireSpace(target.id(), resource, request.getSerializedSize());
-        return Waiting.await(target.reassignments().accept(request, deadlineNanos), resource, deadlineNanos, nanos);
+        Supplier<ImportResponse> write = () ->
+                Waiting.await(target.reassignments().accept(request, deadlineNanos), resource, deadlineNanos, nanos);
+        if (request.getUrgent()) {
+            return write.get(); // requests that wait for the end of the fence may hold all memory
+        }
+        CompletableFuture<Grant> granted = new CompletableFuture<>();
+        Grant grant = admission.admit(
+                Caller.BROKER, Lane.APPEND, request.getSerializedSize(), Runnable::run, granted::complete);
+        try (grant) {
+            var unused = Waiting.await(granted, resource, deadlineNanos, nanos);
+            return write.get();
+        }
     }
 
     void stop() {

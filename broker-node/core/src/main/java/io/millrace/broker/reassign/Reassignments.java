@@ -6,6 +6,7 @@ import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.replica.MetadataShard;
@@ -123,10 +124,11 @@ public final class Reassignments implements Coordinator, AutoCloseable {
 
     @Override
     public void refresh() {
-        Layout layout = services.metadata().image().layout();
+        ClusterImage image = services.metadata().image();
+        Layout layout = image.layout();
         for (LeaderTerm term : terms) {
-            Reassignment one = layout.reassignmentOf(term.shard().id());
-            if (one != null && term.isCurrent() && !isStopping) {
+            Reassignment one = term.isCurrent() && !isStopping ? current(image, term.shard()) : null;
+            if (one != null) {
                 follow(term, one);
                 nextSample.schedule(SAMPLE_NANOS);
             }
@@ -135,6 +137,15 @@ public final class Reassignments implements Coordinator, AutoCloseable {
             seen = layout;
             routes.partitionsMoved();
         }
+    }
+
+    /**
+     * Returns the reassignment that a shard takes part in. There is none in metadata that precedes the shard's last move,
+     * such as the versions that a broker replays after a start.
+     */
+    public static @Nullable Reassignment current(ClusterImage image, Shard shard) {
+        Reassignment one = image.layout().reassignmentOf(shard.id());
+        return one == null || shard.reassignments().hasApplied(image.version() + 1) ? null : one;
     }
 
     /** A cutover may begin or end without a change of fences: at the target, or if its partitions were deleted. */

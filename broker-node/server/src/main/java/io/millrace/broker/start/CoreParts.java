@@ -241,7 +241,11 @@ public record CoreParts(
                         core.metadata(),
                         leaders,
                         new Imports(
-                                core.appends(), leaders, host.config().copies().rate(), nanos),
+                                core.appends(),
+                                core.admission(),
+                                leaders,
+                                host.config().copies().rate(),
+                                nanos),
                         core.queues().dispatch(),
                         new ReassignmentStats(host.metrics(), nanos),
                         nanos),

@@ -43,7 +43,8 @@ public final class ReassignmentChanges {
                 && running.outcome() != Reassignment.Outcome.CANCELLED) {
             return new Outcome.Unchanged();
         }
-        Optional<String> refusal = checkShards(image, request)
+        Optional<String> refusal = checkTarget(image, request.target())
+                .or(() -> checkShards(image, request))
                 .or(() -> checkSlots(image, request))
                 .or(() -> checkPartitions(image, request));
         if (refusal.isPresent()) {
@@ -61,11 +62,16 @@ public final class ReassignmentChanges {
                 .build());
     }
 
+    /** Returns why a shard cannot receive partitions or slots. */
+    public static Optional<String> checkTarget(ClusterImage image, int id) {
+        ShardEntry target = image.shards().get(id);
+        return target != null && target.isActiveData()
+                ? Optional.empty()
+                : Optional.of("Shard " + id
+                        + " is not an active data shard. To list the shards, run: millrace cluster balance");
+    }
+
     private static Optional<String> checkShards(ClusterImage image, Reassignment.Request request) {
-        ShardEntry target = image.shards().get(request.target());
-        if (target == null || !target.isActiveData()) {
-            return Optional.of("Shard " + request.target() + " is not an active data shard.");
-        }
         if (request.source() == request.target()
                 || (request.partitions().isEmpty() && request.slots().isEmpty())) {
             return Optional.of("The reassignment would move nothing.");
