@@ -349,7 +349,8 @@ public final class Metrics implements AutoCloseable {
         return new ShardListener() {
             @Override
             public void proposed(int requests, long payloadBytes, long queuedNanos) {
-                queued.record(queuedNanos, TimeUnit.NANOSECONDS);
+                // A request can arrive after the writer has read the clock.
+                queued.record(Math.max(0, queuedNanos), TimeUnit.NANOSECONDS);
             }
 
             @Override

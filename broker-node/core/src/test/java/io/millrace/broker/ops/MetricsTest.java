@@ -44,6 +44,14 @@ class MetricsTest {
         }
     }
 
+    @Test
+    void aRequestThatArrivesWhileItsEntryIsBuiltHasNotWaited() {
+        try (Metrics metrics = new Metrics()) {
+            metrics.listener(1, leadership -> {}, topic -> {}, shard -> {}).proposed(1, 0, -5);
+            assertThat(metrics.value("millrace.shard.queued")).as("the count").isOne();
+        }
+    }
+
     private static void collectGarbage() {
         WeakReference<Object> gone = new WeakReference<>(new Object());
         Awaitility.await().until(() -> {
