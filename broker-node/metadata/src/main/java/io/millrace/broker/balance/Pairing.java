@@ -1,5 +1,6 @@
 package io.millrace.broker.balance;
 
+import com.google.common.base.Joiner;
 import com.google.common.primitives.Ints;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -289,8 +290,9 @@ final class Pairing {
             }
         });
         if (retiring.isEmpty() && !imbalances.isAnyDue()) {
-            waits.add("The load of shards " + imbalances.uneven()
-                    + " is uneven. It is balanced if this lasts for cluster.balance-delay.");
+            waits.add("The load is uneven in " + (imbalances.uneven().size() == 1 ? "shard " : "shards ")
+                    + Joiner.on(", ").join(imbalances.uneven())
+                    + ". Partitions move if this lasts for cluster.balance-delay.");
         }
     }
 
