@@ -55,6 +55,10 @@ final class LocalRate {
 
     void allocate(long clusterLimit, double[] otherDemands) {
         RateAllocation part = RateAllocation.of((double) clusterLimit, usage.demand(), otherDemands);
+        if (clusterLimit < limit) {
+            // The advances of the old limit would otherwise stop the clients for minutes.
+            bucket.scaleDebt((double) clusterLimit / limit);
+        }
         limit = clusterLimit;
         attainable = part.attainable();
         bucket.configure(part.current(), part.burstBytes());

@@ -33,6 +33,10 @@ final class TokenBucket {
         tokens = Math.min(capacity, tokens - bytes);
     }
 
+    void scaleDebt(double factor) {
+        tokens = tokens < 0 ? factor * tokens : tokens;
+    }
+
     double debt() {
         return Math.max(0, -tokens);
     }

@@ -155,6 +155,25 @@ final class RatesTest {
     }
 
     @Test
+    void loweringALimitUnderLoadDoesNotStopTheClients() {
+        set(ACME, 100 * LIMIT);
+        connect(0, "ann", 10_000, UNPACED);
+        connect(0, "ann", 10_000, UNPACED);
+        connect(0, "ann", 10_000, UNPACED);
+        run(5);
+        set(ACME, LIMIT / 10);
+        run(2);
+        assertThat(run(20)).isCloseTo(LIMIT / 10, withinPercentage(5));
+    }
+
+    @Test
+    void theLargestLimitNeverThrottles() {
+        set(ACME, Long.MAX_VALUE);
+        connect(0, "ann", 1_000_000, 100);
+        assertThat(run(5)).isEqualTo(1_000_000_000);
+    }
+
+    @Test
     void aClientIsLimitedAgainAfterItsIdleRateWasDiscarded() {
         Client client = connect(0, "ann", 1_000, UNPACED);
         run(1);
