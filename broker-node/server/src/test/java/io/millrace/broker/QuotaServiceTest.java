@@ -7,7 +7,12 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.metadata.quota.QuotaKey;
+import io.millrace.broker.metadata.quota.QuotaKind;
+import io.millrace.broker.name.Namespace;
+import io.millrace.broker.quota.QuotaAdmin;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Quotas;
@@ -20,8 +25,12 @@ import io.millrace.v1.QuotaServiceGrpc;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -77,6 +86,25 @@ final class QuotaServiceTest {
             assertThat(ann.admin().quotas().list())
                     .map(one -> one.name() + " " + one.inherited())
                     .containsExactly("default true", "ann false");
+        }
+    }
+
+    @Test
+    void metricsHaveTheFullestQuotasAmongManyUnusedOnes(@TempDir Path own) {
+        try (TestBroker broker = TestBroker.start(own)) {
+            Map<QuotaKey, OptionalLong> limits = new HashMap<>();
+            Stream.concat(Stream.of("*"), IntStream.range(0, 1_000).mapToObj(i -> "user-" + i))
+                    .map(io.millrace.broker.metadata.quota.QuotaEntity::ofUser)
+                    .forEach(user -> limits.put(user.key(QuotaKind.BYTES_IN), OptionalLong.of(1)));
+            QuotaKey full = io.millrace.broker.metadata.quota.QuotaEntity.of(Namespace.DEFAULT)
+                    .key(QuotaKind.PARTITIONS);
+            limits.put(full, OptionalLong.of(2));
+            broker.broker.core().metadata().changeQuotas(limits);
+            broker.createTopic("orders", 2);
+
+            List<QuotaAdmin.Status> busiest = broker.broker.core().quotas().busiest(200);
+            assertThat(busiest).hasSize(200).noneMatch(QuotaAdmin.Status::isInherited);
+            assertThat(busiest.get(0).key()).isEqualTo(full);
         }
     }
 

@@ -1,6 +1,8 @@
 package io.millrace.broker.quota;
 
+import com.google.common.collect.Comparators;
 import com.google.common.collect.Sets;
+import com.google.common.collect.Streams;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
@@ -36,7 +38,12 @@ public record QuotaAdmin(MetadataShard metadata, QuotaManager quotas) {
      * @param used empty for the default entity, and for stored bytes that are not measured yet
      * @param throttled the fraction of the last seconds in which clients had to wait
      */
-    public record Status(QuotaKey key, long limit, boolean isInherited, OptionalLong used, double throttled) {}
+    public record Status(QuotaKey key, long limit, boolean isInherited, OptionalLong used, double throttled) {
+        /** Returns how close the use is to the limit: 0 if the quota is unused, and at least 1 if it is reached. */
+        double load() {
+            return limit == 0 ? 1 : Math.max(throttled, (double) used.orElse(0) / limit);
+        }
+    }
 
     /** Sets limits of an entity, and removes those with an empty value. Requires an administrator. */
     public void alter(Caller caller, QuotaEntity entity, Map<QuotaKind, OptionalLong> limits, boolean validateOnly) {
@@ -80,6 +87,26 @@ public record QuotaAdmin(MetadataShard metadata, QuotaManager quotas) {
                         || own.contains(one.key().entity()))
                 .sorted(Comparator.comparing(Status::key, QuotaKey.ORDER))
                 .toList();
+    }
+
+    /** Returns the quotas that are closest to their limits. Its time does not grow with the number of unused rates. */
+    public List<Status> busiest(int count) {
+        ClusterImage image = metadata.image();
+        if (image.quotas().isEmpty()) {
+            return List.of();
+        }
+        Map<QuotaKey, RateUsage> rates = quotas.rates.clusterUsage();
+        Stream<QuotaKey> sizes = image.namespaces().all().stream()
+                .map(QuotaEntity::of)
+                .flatMap(entity -> Stream.of(entity.key(QuotaKind.STORED_BYTES), entity.key(QuotaKind.PARTITIONS)));
+        Stream<QuotaKey> filling = image.quotas().limits().keySet().stream()
+                .filter(key -> !key.entity().isDefault())
+                .limit(count);
+        return Streams.concat(rates.keySet().stream(), sizes, filling)
+                .distinct()
+                .flatMap(key -> Stream.ofNullable(status(image, key, rates.getOrDefault(key, RateUsage.NONE))))
+                .filter(one -> one.used().isPresent() && (!one.isInherited() || one.load() > 0))
+                .collect(Comparators.greatest(count, Comparator.comparingDouble(Status::load)));
     }
 
     private @Nullable Status status(ClusterImage image, QuotaKey key, RateUsage rate) {

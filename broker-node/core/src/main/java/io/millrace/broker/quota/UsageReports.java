@@ -47,6 +47,7 @@ public final class UsageReports {
     private final Set<Integer> sending = ConcurrentHashMap.newKeySet();
 
     private ClusterImage previous = ClusterImage.EMPTY;
+    private boolean limitsStorage;
     private long rounds;
 
     public UsageReports(int self, QuotaManager quotas, Partitions partitions, LeaderClient brokers, Executor senders) {
@@ -82,8 +83,10 @@ public final class UsageReports {
                 .filter(broker -> broker.id() != self && broker.state() != BrokerEntry.State.REMOVED)
                 .map(BrokerEntry::id)
                 .collect(Collectors.toSet());
-        boolean limitsStorage =
-                image.quotas().limits().keySet().stream().anyMatch(key -> key.kind() == QuotaKind.STORED_BYTES);
+        if (!image.quotas().equals(previous.quotas())) {
+            limitsStorage =
+                    image.quotas().limits().keySet().stream().anyMatch(key -> key.kind() == QuotaKind.STORED_BYTES);
+        }
         quotas.rates.expect(others);
         if (image.quotas().isEmpty()) {
             others.forEach(broker -> quotas.rates.reported(broker, Map.of())); // their silence is no failure

@@ -1,13 +1,11 @@
 package io.millrace.broker.metrics;
 
-import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.quota.QuotaKind;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.ops.Metrics.Labelled;
 import io.millrace.broker.quota.QuotaAdmin;
 import io.millrace.broker.quota.QuotaAdmin.Status;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -36,12 +34,7 @@ public final class QuotaMetrics {
     }
 
     public void update() {
-        List<Status> busiest = admin.list(Caller.BROKER).stream()
-                .filter(one -> one.used().isPresent())
-                .sorted(Comparator.comparingDouble(
-                        one -> -Math.max(one.throttled(), used(one) / Math.max(1, one.limit()))))
-                .limit(MAX_QUOTAS)
-                .toList();
+        List<Status> busiest = admin.busiest(MAX_QUOTAS);
         limits.accept(series(busiest, kind -> true, Status::limit));
         used.accept(series(busiest, kind -> true, QuotaMetrics::used));
         throttled.accept(
