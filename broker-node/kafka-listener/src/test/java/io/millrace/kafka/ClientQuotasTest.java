@@ -59,6 +59,7 @@ final class ClientQuotasTest {
             for (var invalid : List.of(
                     change(ann, IN, 0.0),
                     change(ann, IN, 1.5),
+                    change(ann, IN, 1e19),
                     change(ann, IN, Double.NaN),
                     change(ann, "request_percentage", 5.0),
                     change(entity("client-id", "app"), IN, 5.0),

@@ -70,8 +70,10 @@ record AlterClientQuotas(KafkaCore core) implements Api.Handler<AlterClientQuota
                 throw Faults.invalid(
                         "", "Only producer_byte_rate and consumer_byte_rate are supported, each at most once.");
             }
-            if (!change.remove() && !DoubleMath.isMathematicalInteger(change.value())) {
-                throw Faults.invalid("", change.key() + " must be a whole number.");
+            if (!change.remove()
+                    && !(DoubleMath.isMathematicalInteger(change.value())
+                            && change.value() <= (double) Long.MAX_VALUE)) {
+                throw Faults.invalid("", change.key() + " must be a whole number of at most " + Long.MAX_VALUE + ".");
             }
             limits.put(kind, change.remove() ? OptionalLong.empty() : OptionalLong.of((long) change.value()));
         }
