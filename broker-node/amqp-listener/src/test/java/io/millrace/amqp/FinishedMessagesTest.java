@@ -7,8 +7,12 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.Quotas;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,6 +21,24 @@ import org.junit.jupiter.api.io.TempDir;
 final class FinishedMessagesTest {
     @Test
     void finishedMessagesGiveWayBeforeTheDiskIsFullAndUnfinishedOnesStay(@TempDir Path directory) throws Exception {
+        assertOnlyFinishedMessagesGiveWay(directory, (broker, client) -> broker.setUsableBytes(150 << 20));
+    }
+
+    @Test
+    @FullStage
+    void finishedMessagesGiveWayBeforeTheirNamespaceIsFull(@TempDir Path directory) throws Exception {
+        assertOnlyFinishedMessagesGiveWay(directory, (broker, client) -> {
+            String topic = client.admin().listTopics().get(0).name();
+            long stored =
+                    client.admin().describeTopic(topic).partitions().get(0).bytes();
+            client.admin()
+                    .quotas()
+                    .set(Quotas.Entity.NAMESPACE, "default", Map.of(Quotas.Kind.STORED_BYTES, 3 * stored / 2));
+        });
+    }
+
+    private static void assertOnlyFinishedMessagesGiveWay(
+            Path directory, BiConsumer<AmqpBroker, MillraceClient> shortage) throws Exception {
         try (AmqpBroker broker = AmqpBroker.start(directory, "storage.disk-reserve=100MiB");
                 Connection connection = broker.clients().newConnection();
                 MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
@@ -34,7 +56,7 @@ final class FinishedMessagesTest {
             assertThat(client.admin().describeTopic(topic).partitions().get(0).logStart())
                     .isZero();
 
-            broker.setUsableBytes(150 << 20);
+            shortage.accept(broker, client);
             await().atMost(Duration.ofSeconds(40))
                     .until(() -> client.admin()
                                     .describeTopic(topic)

@@ -1,7 +1,10 @@
 package io.millrace.broker.quota;
 
+import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.metadata.quota.QuotaKey;
+import io.millrace.broker.metadata.quota.QuotaKind;
 import io.millrace.broker.metadata.quota.QuotaSet;
+import io.millrace.broker.name.Namespace;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -25,6 +28,12 @@ public final class QuotaManager {
     /** Returns for how long this broker has throttled by a quota. It restarts at 0 after some minutes without use. */
     public double throttledSeconds(QuotaKey key) {
         return rates.throttledSeconds(key);
+    }
+
+    /** Whether a namespace has used half of its quota of stored bytes, or more. */
+    public boolean isHalfFull(Namespace namespace) {
+        Long limit = rates.quotas().limit(QuotaEntity.of(namespace).key(QuotaKind.STORED_BYTES));
+        return limit != null && stored.of(namespace.name()).orElse(0) >= limit / 2;
     }
 
     /** Returns how many writes this broker has refused because a namespace was full. */

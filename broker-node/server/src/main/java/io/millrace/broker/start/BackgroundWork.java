@@ -55,13 +55,14 @@ public final class BackgroundWork {
         });
     }
 
-    /** Has finished messages deleted while a disk is nearly full. */
+    /** Has finished messages deleted while a disk or their namespace is short of space. */
     private static void freeFinishedMessages(
             BrokerConfig config, Core core, OpenShards shards, ScheduledExecutorService timers) {
         FinishedMessages finished = new FinishedMessages(
                 core.partitions(),
                 core.appends().space(),
                 core.appends().otherDisks(),
+                core.quotas().quotas(),
                 config.storage().diskReserveBytes());
         every(
                 Duration.ZERO,
