@@ -2,12 +2,14 @@ package io.millrace.it.quota;
 
 import static io.millrace.it.quota.Tenants.DEADLINE;
 import static io.millrace.it.quota.Tenants.TOPIC;
+import static io.millrace.it.quota.Traffic.concurrently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.ImmutableMap;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
+import com.google.common.math.IntMath;
 import com.google.common.math.Quantiles;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCertificates;
@@ -24,6 +26,7 @@ import io.millrace.it.quota.Traffic.Flow;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
+import java.math.RoundingMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,6 +35,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
@@ -45,21 +49,21 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Measures what clients get under a limit of 2 MB/s, on three broker processes. It needs an idle machine.
  *
- * <p>{@code -Dmillrace.quota-seconds=60} enables it, and sets the duration of each measurement. {@code
- * -Dmillrace.quota-cases=REGEX} selects among the cases of the first test. {@code -Dmillrace.kafka-lib=DIRECTORY} has the
- * jars of Kafka's tools.
+ * <p>{@code -Dmillrace.quota-seconds=60} enables it, and sets the duration of the measurements. Latencies take half of
+ * that. The rates with one partition, with 100 clients and after a kill take a third. {@code -Dmillrace.quota-cases=REGEX} selects among the cases
+ * of the first test. {@code -Dmillrace.kafka-lib=DIRECTORY} has the jars of Kafka's tools.
  */
 @FullStage
 @Timeout(3_600)
 @EnabledIfSystemProperty(named = "millrace.quota-seconds", matches = "\\d+")
 final class QuotaRatesIT {
     private static final Duration MEASUREMENT = Duration.ofSeconds(Integer.getInteger("millrace.quota-seconds", 60));
+    private static final Duration VARIANT = MEASUREMENT.dividedBy(3);
     private static final Duration WARM_UP = Duration.ofSeconds(5);
     private static final long LIMIT = 2_000_000;
     private static final List<Flow> GRPC = List.of(Flow.GRPC_PRODUCE, Flow.GRPC_FETCH);
@@ -76,7 +80,7 @@ final class QuotaRatesIT {
     private static Tenants tenants;
 
     /** @param clients of each flow */
-    record Case(String name, List<Flow> flows, int partitions, int clients) {}
+    record Case(String name, List<Flow> flows, int partitions, int clients, Duration time) {}
 
     @BeforeAll
     static void start() throws IOException {
@@ -114,46 +118,82 @@ final class QuotaRatesIT {
         tenants.close();
     }
 
-    static Stream<Case> cases() {
-        List<Case> all = new ArrayList<>();
+    /** The cases of one list run at the same time, each as its own tenant. */
+    static Stream<List<Case>> cases() {
+        List<Case> twelve = new ArrayList<>();
+        List<Case> one = new ArrayList<>();
+        // A transaction counts at its commit, with a megabyte at once. A short measurement would be too coarse.
+        List<Case> other = List.of(
+                new Case("gRPC, forwarded", List.of(Flow.FORWARDED_PRODUCE, Flow.FORWARDED_FETCH), 12, 1, MEASUREMENT),
+                new Case(
+                        "gRPC, unary transactions beside a stream, workers",
+                        List.of(Flow.GRPC_PRODUCE, Flow.GRPC_TRANSACTION, Flow.GRPC_WORK),
+                        3,
+                        2,
+                        MEASUREMENT),
+                new Case(
+                        "Kafka, transactions, share group",
+                        List.of(Flow.KAFKA_TRANSACTION, Flow.KAFKA_SHARE),
+                        3,
+                        2,
+                        MEASUREMENT));
+        List<List<Case>> all = new ArrayList<>(List.of(twelve, one, other));
         ImmutableMap.of("gRPC", GRPC, "Kafka", KAFKA, "AMQP", AMQP, "all protocols", ALL)
                 .forEach((name, flows) -> {
-                    all.add(new Case(name + ", 1 partition", flows, 1, 1));
-                    all.add(new Case(name + ", 12 partitions", flows, 12, 1));
-                    all.add(new Case(name + ", 100 clients", flows, 3, (99 + flows.size()) / flows.size()));
+                    twelve.add(new Case(name + ", 12 partitions", flows, 12, 1, MEASUREMENT));
+                    one.add(new Case(name + ", 1 partition", flows, 1, 1, VARIANT));
+                    int clients = IntMath.divide(100, flows.size(), RoundingMode.UP);
+                    all.add(List.of(new Case(name + ", 100 clients", flows, 3, clients, VARIANT)));
                 });
-        all.add(new Case("gRPC, forwarded", List.of(Flow.FORWARDED_PRODUCE, Flow.FORWARDED_FETCH), 12, 1));
-        all.add(new Case(
-                "gRPC, unary transactions beside a stream, workers",
-                List.of(Flow.GRPC_PRODUCE, Flow.GRPC_TRANSACTION, Flow.GRPC_WORK),
-                3,
-                2));
-        all.add(new Case("Kafka, transactions, share group", List.of(Flow.KAFKA_TRANSACTION, Flow.KAFKA_SHARE), 3, 2));
-        return all.stream().filter(one -> one.name().matches(System.getProperty("millrace.quota-cases", ".*")));
+        String selected = System.getProperty("millrace.quota-cases", ".*");
+        return all.stream()
+                .map(cases -> cases.stream()
+                        .filter(each -> each.name().matches(selected))
+                        .toList())
+                .filter(cases -> !cases.isEmpty());
     }
 
     @ParameterizedTest
     @MethodSource("cases")
-    void clientsGetTheirLimit(Case wanted) throws Exception {
+    void clientsGetTheirLimit(List<Case> cases) throws Exception {
+        // Clients without a limit would take the processors from the measurements of the others.
+        Phaser together = new Phaser(cases.size());
+        concurrently(cases.stream().map(wanted -> () -> {
+            try {
+                return measure(wanted, together::arriveAndAwaitAdvance);
+            } finally {
+                together.arriveAndDeregister();
+            }
+        }));
+    }
+
+    private static Case measure(Case wanted, Runnable awaitOthers) throws Exception {
         Tenant tenant = tenants.create(wanted.name().replaceAll("\\W+", "-"), wanted.partitions());
         try (Traffic traffic = new Traffic(tenant, wanted.clients() > 2 ? 24 : 480);
                 MillraceClient client = tenant.connect(0, false)) {
-            fillAndLimit(tenant, wanted.flows());
+            fillAndLimit(tenant, wanted.flows(), wanted.time());
             long before = records(client);
+            awaitOthers.run();
             flood(traffic, wanted.flows(), wanted.clients());
             Map<Flow, Long> begun = Maps.toMap(wanted.flows(), flow -> traffic.bytes(flow::equals));
-            assertRates(wanted.name(), traffic);
+            List<Double> rates = rates(wanted.name(), traffic, wanted.time());
             begun.forEach((flow, bytes) ->
                     assertThat(traffic.bytes(flow::equals)).as(flow.name()).isGreaterThan(bytes));
+            awaitOthers.run();
             traffic.finish();
 
-            assertThat(traffic.disruptions).as("rebalances and redeliveries").hasValue(0);
+            assertThat(traffic.disruptions)
+                    .as("rebalances and redeliveries: " + wanted.name())
+                    .hasValue(0);
             if (!wanted.name().contains("transactions")) { // their markers take offsets
                 assertThat((records(client) - before) * Traffic.RECORD_BYTES)
+                        .as("stored bytes: " + wanted.name())
                         .isEqualTo(traffic.bytes(flow -> flow.kind() == Kind.BYTES_IN && !flow.isAmqp()));
                 client.admin().deleteTopic(TOPIC);
             }
+            assertAtLimit(wanted.name(), rates);
         }
+        return wanted;
     }
 
     private static long records(MillraceClient client) {
@@ -166,10 +206,10 @@ final class QuotaRatesIT {
     }
 
     /** Gives the readers a backlog, so that the writers' limit does not hold them back. */
-    private static void fillAndLimit(Tenant tenant, List<Flow> flows) throws Exception {
+    private static void fillAndLimit(Tenant tenant, List<Flow> flows, Duration time) throws Exception {
         for (Flow flow : flows) {
             if (flow.kind() == Kind.BYTES_OUT) {
-                Traffic.fill(tenant, flow, 240, LIMIT * (5 + MEASUREMENT.toSeconds() / 3));
+                Traffic.fill(tenant, flow, 240, LIMIT * (5 + time.toSeconds() / 3));
             }
         }
         tenant.limit(Entity.NAMESPACE, Kind.BYTES_IN, LIMIT);
@@ -186,12 +226,13 @@ final class QuotaRatesIT {
         await().pollDelay(time).forever().until(() -> true);
     }
 
-    private static void assertRates(String name, Traffic traffic) {
+    /** Prints and returns the bytes per second, in and out. */
+    private static List<Double> rates(String name, Traffic traffic, Duration time) {
         ToLongFunction<Kind> bytes = kind -> traffic.bytes(flow -> flow.kind() == kind);
         long written = bytes.applyAsLong(Kind.BYTES_IN);
         long read = bytes.applyAsLong(Kind.BYTES_OUT);
         long start = System.nanoTime();
-        pass(MEASUREMENT);
+        pass(time);
         double seconds = (System.nanoTime() - start) / 1e9;
         double in = (bytes.applyAsLong(Kind.BYTES_IN) - written) / seconds;
         double out = (bytes.applyAsLong(Kind.BYTES_OUT) - read) / seconds;
@@ -202,7 +243,11 @@ final class QuotaRatesIT {
                 in / 1e6,
                 out / 1e6,
                 seconds);
-        assertThat(List.of(in, out)).allSatisfy(rate -> assertThat(rate).isBetween(0.9 * LIMIT, 1.1 * LIMIT));
+        return List.of(in, out);
+    }
+
+    private static void assertAtLimit(String name, List<Double> rates) {
+        assertThat(rates).as(name).allSatisfy(rate -> assertThat(rate).isBetween(0.9 * LIMIT, 1.1 * LIMIT));
     }
 
     @Test
@@ -211,27 +256,32 @@ final class QuotaRatesIT {
         try (Traffic traffic = new Traffic(loud, 480);
                 MillraceClient quiet = tenants.create("quiet", 3).connect(0, false);
                 Producer producer = quiet.newProducer()) {
-            fillAndLimit(loud, ALL);
+            Duration time = MEASUREMENT.dividedBy(2);
+            fillAndLimit(loud, ALL, MEASUREMENT);
             flood(traffic, ALL, 1);
-            var unused = p99Millis(producer); // the JIT compilers are still busy
-            double beside = p99Millis(producer);
+            var unused = p99Millis(producer, VARIANT); // the JIT compilers are still busy
+            double beside = p99Millis(producer, time);
+            loud.unlimit();
+            double unlimited = p99Millis(producer, MEASUREMENT.dividedBy(6));
             traffic.finish();
             pass(WARM_UP);
-            double alone = p99Millis(producer);
+            double alone = p99Millis(producer, time);
             System.out.printf(
                     Locale.ROOT,
-                    "operate: p99 of a quiet tenant's writes: %.1f ms alone, %.1f ms beside a flood%n",
+                    "operate: p99 of a quiet tenant's writes: %.1f ms alone, %.1f ms beside a flood under its quota,"
+                            + " %.1f ms beside a flood without one%n",
                     alone,
-                    beside);
+                    beside,
+                    unlimited);
             assertThat(beside).isLessThanOrEqualTo(2 * alone);
         }
     }
 
     /** Writes 100 records per second, without waiting for the earlier ones. */
-    private static double p99Millis(Producer producer) {
+    private static double p99Millis(Producer producer, Duration time) {
         List<CompletableFuture<Long>> nanos = new ArrayList<>();
         long start = System.nanoTime();
-        for (int i = 0; i < 100 * MEASUREMENT.toSeconds(); i++) {
+        for (int i = 0; i < time.toMillis() / 10; i++) {
             LockSupport.parkNanos(start + i * 10_000_000L - System.nanoTime());
             long sent = System.nanoTime();
             nanos.add(producer.send(ProducerRecord.of(TOPIC, new byte[100]).toPartition(i % 3))
@@ -248,13 +298,14 @@ final class QuotaRatesIT {
         Tenant tenant = tenants.create("failover", 12);
         List<Flow> flows = ALL.stream().filter(flow -> !flow.isAmqp()).toList();
         try (Traffic traffic = new Traffic(tenant, 480)) {
-            fillAndLimit(tenant, flows);
+            fillAndLimit(tenant, flows, MEASUREMENT);
             flood(traffic, flows, 1);
+            List<Double> rates = new ArrayList<>();
             for (int id : cluster.ids()) {
                 cluster.kill(id);
                 try {
                     pass(Duration.ofSeconds(10));
-                    assertRates("from 10 s after kill -9 of broker " + id, traffic);
+                    rates.addAll(rates("from 10 s after kill -9 of broker " + id, traffic, VARIANT));
                 } finally {
                     usePortsOf(id);
                     cluster.restart(id);
@@ -262,6 +313,7 @@ final class QuotaRatesIT {
                 }
             }
             traffic.finish();
+            assertAtLimit("after each kill", rates);
         }
     }
 
@@ -303,20 +355,20 @@ final class QuotaRatesIT {
     }
 
     /** librdkafka ignores the throttle time. At the low rate, requests wait for more than 10 s. */
-    @ParameterizedTest
-    @CsvSource({
-        "acks=0, 2000000, 10000",
-        "enable.idempotence=true, 2000000, 10000",
-        "acks=0, 60000, 800",
-        "enable.idempotence=true, 60000, 800"
-    })
-    void kcatLosesAndRepeatsNothing(String setting, long limit, int records) throws Exception {
+    @Test
+    void kcatLosesAndRepeatsNothing() throws Exception {
+        concurrently(Stream.of("acks=0", "enable.idempotence=true")
+                .flatMap(setting -> Stream.of(() -> kcat(setting, LIMIT, 10_000), () -> kcat(setting, 60_000, 800))));
+    }
+
+    private static String kcat(String setting, long limit, int records) throws Exception {
         Tenant tenant = tenants.create("kcat-" + setting.replace('=', '-') + "-" + limit, 1);
         tenant.limit(Entity.USER, Kind.BYTES_IN, limit);
         List<String> keys =
                 IntStream.range(0, records).mapToObj(Integer::toString).toList();
         Path input = Files.write(
-                directory.resolve("input"), Lists.transform(keys, key -> key + ":" + "x".repeat(Traffic.RECORD_BYTES)));
+                directory.resolve(tenant.name),
+                Lists.transform(keys, key -> key + ":" + "x".repeat(Traffic.RECORD_BYTES)));
         String kcat = "kcat -q -b " + tenants.kafkaServers() + " -t " + TOPIC
                 + " -X security.protocol=SASL_SSL -X sasl.mechanism=PLAIN" + " -X ssl.ca.location="
                 + tenants.authorities + " -X sasl.username=" + tenant.name;
@@ -338,7 +390,9 @@ final class QuotaRatesIT {
                     .isLessThan(limit * (seconds + 1) + 1_100_000);
         }
         assertThat(run(kcat + " -C -e -f %k\\n", "-X", password).lines().toList())
+                .as(tenant.name)
                 .isEqualTo(keys);
+        return setting;
     }
 
     private static String run(String words, String... more) throws IOException {

@@ -2,12 +2,12 @@ package io.millrace.it.quota;
 
 import static io.millrace.it.quota.Tenants.DEADLINE;
 import static io.millrace.it.quota.Tenants.TOPIC;
+import static io.millrace.it.quota.Traffic.concurrently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.base.Stopwatch;
-import com.google.common.util.concurrent.Futures;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.millrace.broker.fixture.TestCertificates;
@@ -32,13 +32,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AdminClient;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.common.errors.PolicyViolationException;
@@ -84,17 +80,6 @@ final class QuotasIT {
     static void stop() {
         tenants.close();
         cluster.close();
-    }
-
-    private static <T> List<T> concurrently(Stream<Callable<T>> tasks) throws InterruptedException {
-        ExecutorService threads = Executors.newCachedThreadPool();
-        try {
-            return threads.invokeAll(tasks.toList()).stream()
-                    .map(Futures::getUnchecked)
-                    .toList();
-        } finally {
-            threads.shutdownNow();
-        }
     }
 
     @Test

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -35,6 +36,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AdminClient;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -100,6 +102,18 @@ final class Traffic implements AutoCloseable {
             traffic.start(writer, 1);
             traffic.awaitBytes(writer, bytes);
             traffic.finish();
+        }
+    }
+
+    /** Runs all tasks to their end, and fails if one has failed. */
+    static <T> List<T> concurrently(Stream<Callable<T>> tasks) throws InterruptedException {
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            return threads.invokeAll(tasks.toList()).stream()
+                    .map(Futures::getUnchecked)
+                    .toList();
+        } finally {
+            threads.shutdownNow();
         }
     }
 
