@@ -74,7 +74,7 @@ final class LocalRate {
         while (waiting.hasNext() && (isRemoved || bucket.debt() == 0)) {
             Map.Entry<Client, Wait> first = waiting.next();
             long advance = (long) (ADVANCE_SECONDS * attainable / line.size());
-            first.getKey().beginTurn(Math.max(first.getValue().bytes(), advance));
+            first.getKey().beginTurn(first.getValue().bytes(), advance);
             resumed.accept(first.getValue().resume());
             waiting.remove();
         }
@@ -128,6 +128,9 @@ final class LocalRate {
         /** Bytes that were taken from the bucket, and are not used yet. */
         private long prepaid;
 
+        /** The part of {@link #prepaid} that outlasts a turn. The rest is an estimate, which is corrected at the charge. */
+        private long advance;
+
         private boolean hasTurn;
 
         LocalRate rate() {
@@ -139,36 +142,36 @@ final class LocalRate {
                 return true;
             }
             if (line.isEmpty() && bucket.debt() == 0) {
-                beginTurn(bytes);
+                beginTurn(bytes, 0);
             } else if (resume != null) {
                 line.put(this, new Wait(bytes, resume));
             }
             return hasTurn;
         }
 
-        private void beginTurn(long bytes) {
+        private void beginTurn(long bytes, long newAdvance) {
             hasTurn = true;
-            prepay(bytes);
+            advance = Math.max(advance, newAdvance);
+            prepay(Math.max(bytes, advance));
         }
 
         private void prepay(long bytes) {
-            if (bytes > prepaid) {
-                bucket.take(bytes - prepaid);
-                prepaid = bytes;
-            }
+            bucket.take(bytes - prepaid);
+            prepaid = bytes;
         }
 
         void charge(long bytes) {
-            prepay(bytes);
-            prepaid -= bytes;
+            advance = Math.max(0, advance - bytes);
+            prepay(bytes + advance);
+            prepaid = advance;
             usedBytes += bytes;
             hasTurn = false;
         }
 
         void release() {
             line.remove(this);
-            bucket.take(-prepaid);
-            prepaid = 0;
+            advance = 0;
+            prepay(0);
             hasTurn = false;
         }
     }

@@ -96,7 +96,7 @@ public final class Throttle {
         }
     }
 
-    /** Counts transferred bytes, and ends the turn. What was acquired in excess is kept for the next turns. */
+    /** Counts transferred bytes, and ends the turn. What was acquired in excess is returned. */
     public void charge(long bytes) {
         if (bytes > 0 && isLimited()) {
             synchronized (rates) {

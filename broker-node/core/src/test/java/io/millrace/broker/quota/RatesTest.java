@@ -36,18 +36,20 @@ final class RatesTest {
         private final Throttle throttle;
         private final int size;
         private final int requestsPerTick;
+        private int estimate;
         private long bytes;
         private boolean isWaiting;
 
         Client(Throttle throttle, int size, int requestsPerTick) {
             this.throttle = throttle;
             this.size = size;
+            this.estimate = size;
             this.requestsPerTick = Math.min(requestsPerTick, 10_000);
         }
 
         void send() {
             for (int i = 0; i < requestsPerTick && !isWaiting; i++) {
-                isWaiting = !throttle.acquire(size, () -> isWaiting = false);
+                isWaiting = !throttle.acquire(estimate, () -> isWaiting = false);
                 if (!isWaiting) {
                     throttle.charge(size);
                     bytes += size;
@@ -103,6 +105,13 @@ final class RatesTest {
         IntStream.range(0, count).forEach(i -> connect(i % busyBrokers, "ann", size, UNPACED));
         assertThat(run(120)).isCloseTo(LIMIT, withinPercentage(4));
         assertThat(clients).allMatch(client -> client.bytes > 0);
+    }
+
+    @Test
+    void manyReadersThatOverestimateTheirReadsGetTheLimitAtOnce() {
+        IntStream.range(0, 150).forEach(i -> connect(i % 3, "ann", 160_000, UNPACED).estimate = 250_000);
+        run(5);
+        assertThat(run(15)).isCloseTo(LIMIT, withinPercentage(4));
     }
 
     @Test
