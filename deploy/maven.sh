@@ -54,8 +54,8 @@ publish() { # MODULE JAR "ROOT:FOLDER..." PACKAGE...
 }
 
 publish client-sdk "$built/millrace-client-sdk.jar" \
-    "client-sdk/src/main/java:io proto/src/main/java:io/millrace/common proto/src/main/java:io/millrace/error proto/src/main/java:io/millrace/record proto/src/main/java:io/millrace/time" \
-    io.millrace.client io.millrace.client.json io.millrace.client.metrics io.millrace.client.protobuf io.millrace.error
+    "client-sdk/src/main/java:io proto/src/main/java:io/millrace/common proto/src/main/java:io/millrace/error proto/src/main/java:io/millrace/management proto/src/main/java:io/millrace/record proto/src/main/java:io/millrace/time" \
+    io.millrace.client io.millrace.client.json io.millrace.client.metrics io.millrace.client.protobuf io.millrace.error io.millrace.management
 publish test-kit "$built/millrace-test-kit.jar" test-kit/src/main/java:io io.millrace.testkit
 publish spring-boot-starter "$(echo "$home"/spring-boot-starter/target/millrace-spring-boot-starter-*.jar)" spring-boot-starter/src/main/java:io io.millrace.spring
 put millrace-bom "$built/poms/millrace-bom.pom" .pom
