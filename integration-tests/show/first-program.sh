@@ -181,9 +181,10 @@ kit() { # BOOT-VERSION GROUP:ARTIFACT...
   dependencies="$(block testing.md xml millrace-test-kit | tr -d '\n')"
   for each in "$@" org.springframework.boot:spring-boot-starter-test; do dependencies+="$(dependency "${each%:*}" "${each#*:}")"; done
   project "$dependencies" "<parent><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId><version>$version</version></parent>"
-  mkdir -p src/test/java
+  mkdir -p src/test/java/shop
   for each in SpringKafkaTest SpringAmqpTest; do
-    grep -v FullStage "$SOURCES/test-kit/src/test/java/io/millrace/testkit/$each.java" > "src/test/java/$each.java"
+    sed -e /FullStage/d -e 's/^package .*/package shop; import io.millrace.testkit.*;/' \
+      "$SOURCES/test-kit/src/test/java/io/millrace/testkit/$each.java" > "src/test/java/shop/$each.java"
   done
   "${MAVEN[@]}" test -Dspring.kafka.producer.compression-type=lz4 && echo "both tests passed"
 }
