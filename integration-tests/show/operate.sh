@@ -3,7 +3,7 @@
 #
 #   integration-tests/show/operate.sh                     every point, about an hour on two cores
 #   integration-tests/show/operate.sh --only LIST         these points alone, such as 1,2
-#   integration-tests/show/operate.sh --seconds N         the duration of each measurement of quotas; default: 60
+#   integration-tests/show/operate.sh --seconds N         the duration of the longest measurements of quotas; default: 60
 #   integration-tests/show/operate.sh --baseline COMMIT   the earlier build of point 6; default: the last release
 #
 # Needs the programs of .ci/install. The exit code is 0 only if every point passed; otherwise the logs are kept.
