@@ -58,6 +58,7 @@ async function records(page) {
   await buttonIn(page, 'Search further').click();
   await buttonIn(page, 'Cancel').click();
   await page.getByText('Cancelled.').waitFor();
+  await page.getByText('No match in the records that were scanned so far.').waitFor();
   await page.unrouteAll();
 
   await go(page, '#/topic/orders/records?key=customer-9');
@@ -85,8 +86,8 @@ async function workQueue(page) {
     effect: '1 → 0',
     command: 'millrace queue alter jobs --max-messages 0',
   });
-  await act(buttonIn(page, 'Park key'), { fields: { Key: 'ann' }, effect: 'ann', command: 'millrace queue park jobs --key ann' });
-  await act(buttonIn(page, 'Unpark'), { effect: 'ann', command: 'millrace queue unpark jobs --key ann' });
+  await act(buttonIn(page, 'Park key'), { fields: { Key: '@ann' }, effect: '@ann', command: 'millrace queue park jobs --key @@ann' });
+  await act(buttonIn(page, 'Unpark'), { effect: 'ann', command: 'millrace queue unpark jobs --key @@ann' });
   await until('no key is parked', async () => !(await describe()).parked.length);
 
   await go(page, '#/queue/jobs/dead');

@@ -95,9 +95,9 @@ const everyPage = (page) => inspectAll(page, PAGES);
 
 await withBrowser(async (browser) => {
   if (option !== '--again') {
-    const { TASKS = [], CLIENT_ACTIONS = [] } =
-      option === '--clients' ? { ...(await import('./tasks.js')), ...(await import('./client-actions.js')) } : {};
-    await onPage(browser, 'desktop', emptyCluster, createObjects, ...BEHAVIOR, ...CLIENT_ACTIONS, ...TASKS, everyPage);
+    const withClients = option === '--clients' ? ['./tasks.js', './client-actions.js', './odd-input.js'] : [];
+    const { TASKS = [], CLIENT_ACTIONS = [], ODD_INPUT = [] } = Object.assign({}, ...(await Promise.all(withClients.map((file) => import(file)))));
+    await onPage(browser, 'desktop', emptyCluster, createObjects, ...BEHAVIOR, ...CLIENT_ACTIONS, ...ODD_INPUT, ...TASKS, everyPage);
     await onPage(browser, 'phone', ...TASKS, everyPage);
   }
   if (measured) await onPage(browser, 'desktop', slowestAnswers);

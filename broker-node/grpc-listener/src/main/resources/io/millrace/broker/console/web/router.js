@@ -27,7 +27,7 @@ export function href(parts, params = {}) {
 }
 
 /** @type {(parts: (string | number)[], content?: Content, params?: Params) => Content} */
-export const link = (parts, content = parts[1], params = {}) => html`<a href=${href(parts, params)}>${content}</a>`;
+export const link = (parts, content = parts[1] || '(no name)', params = {}) => html`<a href=${href(parts, params)}>${content}</a>`;
 
 /** @param {Params} changes */
 export const withParams = (changes) => href(path(), { ...Object.fromEntries(query()), ...changes });

@@ -3,9 +3,32 @@ import { guard } from './lit-html/directives/guard.js';
 import { keyed } from './lit-html/directives/keyed.js';
 import { live } from './lit-html/directives/live.js';
 import { repeat } from './lit-html/directives/repeat.js';
-import { html, nothing, render } from './lit-html/lit-html.js';
+import { nothing, render, html as template } from './lit-html/lit-html.js';
 
-export { guard, html, keyed, live, nothing, repeat };
+export { guard, keyed, live, nothing, repeat };
+
+/** Control characters, and those that change the direction of the text after them. */
+const INVISIBLE = /[^\P{Cc}\t\r\n]|[\u202a-\u202e\u2066-\u2069]/gu;
+
+/**
+ * Writes invisible characters as escapes, so that a name cannot reverse its sentence or pass for another name.
+ * @param {string} text
+ */
+export const legible = (text, wrap = (/** @type {string} */ escape) => escape) =>
+  text.replace(INVISIBLE, (char) => wrap(`\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`));
+
+/** @type {(content: Content) => Content} */
+const shown = (content) => {
+  if (Array.isArray(content)) return content.map(shown);
+  return typeof content === 'string' ? legible(content) : content;
+};
+
+/**
+ * The template of lit-html, with legible text. The values of attributes and properties stay as they are.
+ * @type {(strings: TemplateStringsArray, ...values: Content[]) => Content}
+ */
+export const html = (strings, ...values) =>
+  template(strings, ...values.map((value, index) => (strings[index].endsWith('=') ? value : shown(value))));
 
 /** @type {View} */
 let root = () => nothing;

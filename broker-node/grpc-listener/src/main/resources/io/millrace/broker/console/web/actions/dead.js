@@ -1,4 +1,5 @@
 // Redrives or discards dead messages, and returns dead letters to their source.
+import { ApiError } from '../api/client.js';
 import { command } from '../api/command.js';
 import { resolveDead } from '../api/queues.js';
 import { nextOffset, placeOf } from '../api/records.js';
@@ -49,12 +50,17 @@ export function resolveMessages(queue, action, { messages, reason, source }, sco
         range: messages?.map(placeOf),
       };
       return {
-        effect: effects[action] + skippedText(expected),
+        effect: `${effects[action]}${messages ? '' : ' Those that arrive before you confirm are included.'}${skippedText(expected)}`,
         command: command(isReturn ? 'queue return' : 'queue dead', [queue], flags),
         async run(progress) {
-          const total = await resolveDead(request, (soFar) =>
-            progress(html`<p>${done} ${count(soFar)} of ${amount}. Keep this page open.</p>`),
-          );
+          let resolved = 0;
+          const total = await resolveDead(request, (soFar) => {
+            resolved = soFar;
+            progress(html`<p>${done} ${count(soFar)} of ${amount}. Keep this page open.</p>`);
+          }).catch((error) => {
+            if (!resolved || !(error instanceof ApiError)) throw error;
+            throw new ApiError({ ...error.detail, message: `${done} ${count(resolved)} of ${amount}, and then stopped. ${error.message}` });
+          });
           return `${done} ${plural(total.messages, 'message')}.${skippedText(total)}`;
         },
       };

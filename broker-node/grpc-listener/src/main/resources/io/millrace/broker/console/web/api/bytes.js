@@ -1,6 +1,5 @@
 // Converts the Base64 of the API to text, JSON and hex, and back.
 
-const DECODER = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const CONTROL = /[^\P{Cc}\t\r\n]/u;
 const MAX_HEX_BYTES = 16384;
 const MAX_INDENT = 20;
@@ -17,10 +16,10 @@ function fromBase64(base64) {
 
 export const byteLength = (base64 = '') => (base64.length / 4) * 3 - (base64.slice(-2).split('=').length - 1);
 
-/** Returns undefined for binary data. */
-export function toText(base64 = '') {
+/** Returns undefined for binary data. A truncated value may end within a character. */
+export function toText(base64 = '', isTruncated = false) {
   try {
-    const text = DECODER.decode(fromBase64(base64));
+    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(fromBase64(base64), { stream: isTruncated });
     return CONTROL.test(text) ? undefined : text;
   } catch {
     return undefined;

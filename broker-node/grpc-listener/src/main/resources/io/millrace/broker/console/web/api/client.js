@@ -84,9 +84,10 @@ export async function* stream(method, request, options = {}) {
   const reader = required((await send(method, request, options)).body)
     .pipeThrough(new TextDecoderStream())
     .getReader();
+  const read = () => reader.read().catch(() => Promise.reject(options.signal?.aborted ? options.signal.reason : noResponse(method)));
   try {
     let partial = '';
-    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+    for (let chunk = await read(); !chunk.done; chunk = await read()) {
       const lines = chunk.value.split('\n');
       lines[0] = partial + lines[0];
       partial = lines.pop() ?? '';

@@ -1,4 +1,5 @@
 // Writes the command line that is equivalent to an action.
+import { legible } from '../view.js';
 import { NAMESPACE, urlOf } from './client.js';
 import { session } from './session.js';
 
@@ -12,11 +13,15 @@ export function quote(word) {
   const text = String(word);
   if (/^[\w%+=:,./@-]+$/.test(text)) return text;
   // A terminal acts on pasted control characters even inside quotes.
-  const escaped = text
-    .replaceAll("'", "'\\''")
-    .replace(/[^\P{Cc}\n]/gu, (char) => `'$'\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}''`);
-  return `'${escaped}'`;
+  const escaped = legible(text.replaceAll("'", "'\\''"), (escape) => `'$'${escape}''`);
+  return `'${escaped.replaceAll('\t', "'$'\\t''").replaceAll('\r', "'$'\\r''")}'`;
 }
+
+/**
+ * The command line reads a word that begins with @ from a file, unless that character is doubled.
+ * @param {string | number} word
+ */
+const argument = (word) => quote(String(word).replace(/^@/, '@@'));
 
 /**
  * @param {string} name such as "topic create"
@@ -30,9 +35,9 @@ export function command(name, parameters = [], flags = {}) {
     if (values === undefined || values === false || values === '') return [];
     return values === true
       ? `--${option}`
-      : [values].flat().map((value) => `--${option}${String(value).startsWith('-') ? '=' : ' '}${quote(value)}`);
+      : [values].flat().map((value) => `--${option}${String(value).startsWith('-') ? '=' : ' '}${argument(value)}`);
   });
-  const words = parameters.map(quote);
+  const words = parameters.map(argument);
   const looksLikeOption = parameters.some((word) => String(word).startsWith('-'));
   return ['millrace', name, ...(looksLikeOption ? [...options, '--', ...words] : [...words, ...options])].join(' ');
 }

@@ -3,7 +3,7 @@ import { ApiError } from '../api/client.js';
 import { reload } from '../api/poll.js';
 import { missingRight } from '../api/session.js';
 import { go } from '../router.js';
-import { focus, html, keyed, nothing, update, when } from '../view.js';
+import { focus, html, keyed, legible, nothing, update, when } from '../view.js';
 import { snippet } from './clipboard.js';
 import { defaults, effective, inputs, visible } from './form.js';
 import { notice, problem, quiet } from './parts.js';
@@ -67,7 +67,7 @@ class ActionDialog {
   }
 
   get canSubmit() {
-    if (this.confirmation.name !== (this.action.confirm ?? '')) return false;
+    if (legible(this.confirmation.name) !== legible(this.action.confirm ?? '')) return false;
     // A fast typist need not wait for the plan of a harmless action.
     if (this.phase === 'planning') return !this.action.danger && this.fields.length > 0;
     return this.phase === 'planned' && !!this.plan && !this.missingRight;

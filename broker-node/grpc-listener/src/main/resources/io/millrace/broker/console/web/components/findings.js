@@ -1,5 +1,6 @@
 // A list of problems or states, each with its advice.
 import { some } from '../format.js';
+import { link } from '../router.js';
 import { html, when } from '../view.js';
 import { icon } from './icons.js';
 import { notice } from './parts.js';
@@ -45,7 +46,13 @@ export const deliveryStatus = (statuses, needAttention) =>
 
 /** @param {number[]} ids */
 export const missingBrokers = (ids) =>
-  when(ids.length, () => notice(`This list may be incomplete: no response from broker ${ids.join(', ')}.`, 'warn'));
+  when(ids.length, () =>
+    notice(
+      html`This list lacks ${ids.length > 1 ? 'brokers' : 'broker'} ${ids.join(', ')}: there was no response, or an upgrade is not finalized.
+      See ${link(['brokers'], 'Brokers')}.`,
+      'warn',
+    ),
+  );
 
 /** @param {string[]} messages */
 export const warnings = (messages) => messages.map((message) => notice(message, 'warn'));

@@ -25,7 +25,7 @@ export const heading = (title, { parent, about, actions } = {}) => html`
   <div class="heading">
     <div>
       ${when(parent, (list) => html`<div class="parent">${link([list.toLowerCase()], list)}</div>`)}
-      <h1>${title}</h1>
+      <h1>${title || '(no name)'}</h1>
       ${when(about, () => html`<p class="about">${about}</p>`)}
     </div>
     <div class="buttons">${actions}</div>
@@ -58,7 +58,7 @@ export function problem(error) {
   const detail = error instanceof ApiError ? error.detail : {};
   const about = [detail.code, detail.resource, detail.requestId && `request ${detail.requestId}`].filter(Boolean).join(' · ');
   return html`
-    <div class="notice bad problem" role="alert">
+    <div class="notice bad problem ${error instanceof ApiError && !detail.code ? 'offline' : ''}" role="alert">
       ${error instanceof Error ? error.message : String(error)}
       ${when(about, () => html`<small>${about}</small>`)}
     </div>`;

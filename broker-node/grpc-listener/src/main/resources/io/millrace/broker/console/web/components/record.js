@@ -11,6 +11,8 @@ import { table } from './table.js';
 
 /** More tokens than this are shown without colors. */
 const MAX_COLORED_TOKENS = 5000;
+/** A longer key or header is shown in part. The download has all of it. */
+const MAX_PROPERTY_BYTES = 4096;
 
 /** @param {string[]} tokens */
 function colored(tokens) {
@@ -22,9 +24,9 @@ function colored(tokens) {
   });
 }
 
-/** @type {(base64: string, wanted: string) => Content} */
-function payload(base64, wanted) {
-  const text = toText(base64);
+/** @type {(base64: string, isTruncated: boolean, wanted: string) => Content} */
+function payload(base64, isTruncated, wanted) {
+  const text = toText(base64, isTruncated);
   const tokens = jsonTokens(text);
   const formats = [...(tokens ? ['JSON'] : []), ...(text === undefined ? [] : ['Text']), 'Hex'];
   const format = formats.includes(wanted) ? wanted : formats[0];
@@ -32,7 +34,7 @@ function payload(base64, wanted) {
   return html`
     <div class="payload">
       <div class="heading">
-        <span class="caption">Value, ${bytes(byteLength(base64))}</span>
+        <span class="caption">Value, ${isTruncated ? 'first ' : ''}${bytes(byteLength(base64))}</span>
         <div class="buttons">
           ${formats.map((each) => html`<button type="button" class="plain" aria-pressed=${each === format} @click=${() => setParams({ as: each })}>${each}</button>`)}
           <button type="button" class="plain" @click=${() => copy(text ?? base64)}>${icon('copy')} Copy${text === undefined ? ' Base64' : ''}</button>
@@ -46,7 +48,7 @@ function payload(base64, wanted) {
 const captioned = (title, content) => html`<div><div class="caption">${title}</div>${content}</div>`;
 
 /** @param {string | undefined} base64 */
-const whole = (base64) => html`<code>${toText(base64) || preview(base64)}</code>`;
+const whole = (base64) => html`<code>${(byteLength(base64) <= MAX_PROPERTY_BYTES && toText(base64)) || preview(base64)}</code>`;
 
 /** @param {Api.TableField[]} fields */
 const fieldPairs = (fields) =>
@@ -99,7 +101,7 @@ export function recordViewer(topic, record, buttons) {
       ${when(deaths.length, () => deathTable(deaths))}
       ${when(valueBytes, () => notice(html`This is the beginning of a value of ${bytes(valueBytes)}. ${link(page, 'Open the whole record')}`))}
       <div class="columns">
-        ${value ? guard([value, param('as')], () => payload(value, param('as'))) : captioned('Value', notice(value === '' ? 'Empty.' : 'None: this record is a tombstone.'))}
+        ${value ? guard([value, param('as')], () => payload(value, !!valueBytes, param('as'))) : captioned('Value', notice(value === '' ? 'Empty.' : 'None: this record is a tombstone.'))}
         <div class="stack">
           ${captioned(
             'Properties',

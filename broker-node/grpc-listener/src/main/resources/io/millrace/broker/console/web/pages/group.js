@@ -18,6 +18,9 @@ import { groupState } from './groups.js';
 /** @type {Api.DeliveryReason[]} */
 const NEED_ATTENTION = ['UNAVAILABLE', 'NO_MEMBERS', 'NOT_SUBSCRIBED', 'OWNER_IDLE', 'PAUSED', 'OWNER_AWAY', 'NO_COMMIT'];
 
+/** A group with more partitions is loaded page by page, in the broker's order, until the user sorts it. */
+const MAX_SORTED = 1000;
+
 /** @type {(name: string, described: Api.DescribeGroupResponse) => Content} */
 function groupButtons(name, described) {
   const { kafka, protocol, pausedPartitions } = required(described.group);
@@ -38,7 +41,7 @@ function partitionTable(name, described) {
     label: 'Partitions',
     total: described.partitionCount,
     key: (row) => `${row.topic}/${row.partition}`,
-    sort: '-Lag',
+    sort: described.partitionCount > MAX_SORTED ? '' : '-Lag',
     empty: 'The group has no offsets yet.',
     columns: [
       {
@@ -104,7 +107,7 @@ const memberTable = (rows) =>
 
 /** @type {Page} */
 export function groupPage(name, signal) {
-  const wanted = () => (param('sort') ? 0 : pageNumber() * PAGE_ROWS);
+  const wanted = () => (param('sort') ? 0 : Math.max(MAX_SORTED, pageNumber() * PAGE_ROWS));
   const group = poll(
     signal,
     3,

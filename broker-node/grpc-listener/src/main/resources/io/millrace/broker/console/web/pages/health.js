@@ -7,6 +7,7 @@ import { listQueues } from '../api/queues.js';
 import { hasRight, session } from '../api/session.js';
 import { capitalized, duration, percent, plural, words } from '../format.js';
 import { href } from '../router.js';
+import { NO_COUNTS } from './queues.js';
 import { NEARLY_FULL, listQuotas } from './quotas.js';
 
 /** @import { Finding } from '../components/findings.js' */
@@ -87,7 +88,7 @@ function groupFindings({ name, state, lagRecords, lagMillis }, metrics) {
 /** @type {(queue: Api.AmqpQueueInfo & {paused?: boolean}, hasDeadLetters: boolean, metrics: Metrics) => Finding[]} */
 function queueFindings({ name, statistics, paused }, hasDeadLetters, metrics) {
   const tab = (/** @type {string} */ label) => href(['queue', name, label]);
-  if (!statistics) return report(true, tab('ready'), `The leader of queue ${name} did not respond.`, 'Check the brokers.');
+  if (!statistics) return report(true, tab('ready'), `The counts of queue ${name} are unknown.`, NO_COUNTS);
   const [ready, unacked] = [Number(statistics.ready), Number(statistics.unacked)];
   const dead = metrics.values('queue.dead.messages', name).slice(-RECENT_MILLIS / metrics.stepMillis);
   const newDead = Number(statistics.dead) - Math.min(dead[0] || 0, ...dead.filter(Number.isFinite));

@@ -151,7 +151,8 @@ export const messagesTab = (view, queue) => (name, signal) => {
         messages.length || next || param('at'),
         () => html`
         <div class="pager">
-          <span>${withContent ? 'Browsing does not consume or reorder messages.' : `The content requires the read permission on queue ${name}.`}</span>
+          <span>${withContent ? 'Browsing does not consume or reorder messages.' : `The content requires the read permission on queue ${name}.`}
+            ${when(view === 'VIEW_DELAYED', () => 'The count of ready messages includes these.')}</span>
           ${chosen.length ? buttons(chosen, `${chosen.length} selected`) : buttons(undefined, 'all')}
           ${cursorButtons(next, 'First page', 'Next')}
         </div>`,
@@ -163,7 +164,7 @@ export const messagesTab = (view, queue) => (name, signal) => {
         detail: withContent ? (message) => recordViewer(queue().topic, message) : undefined,
         columns: [
           resolutions.length > 0 && selectColumn(selected),
-          { name: 'Offset', value: (message) => (queue().partitionCount > 1 ? placeOf(message) : message.offset) },
+          queue().partitionCount > 1 ? { name: 'Partition:offset', value: placeOf } : { name: 'Offset', value: (message) => message.offset },
           withContent && {
             name: queue().nativeQueue ? 'Key' : 'Routing key',
             value: (message) => message.amqp?.routingKey ?? preview(message.key),

@@ -72,7 +72,7 @@ const backlogs = ({ groups, queues }) => html`
         {
           id: 'groups',
           label: 'Groups with most lag',
-          empty: 'No group has lag.',
+          empty: groups.every((group) => group.lag) ? 'No group has lag.' : 'The lag of some groups is unknown.',
           columns: [
             nameColumn('group'),
             numeric('Lag', (group) => group.lagRecords),
@@ -88,7 +88,7 @@ const backlogs = ({ groups, queues }) => html`
         {
           id: 'queues',
           label: 'Longest queues',
-          empty: 'No queue has messages.',
+          empty: queues.every((queue) => queue.statistics) ? 'No queue has messages.' : 'The counts of some queues are unknown.',
           columns: [nameColumn('queue'), ...MESSAGE_COLUMNS],
         },
       ),

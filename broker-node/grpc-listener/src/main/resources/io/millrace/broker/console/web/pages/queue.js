@@ -18,7 +18,7 @@ import { link } from '../router.js';
 import { html, when } from '../view.js';
 import { messagesTab } from './messages.js';
 import { queueSettingsTab } from './queue-settings.js';
-import { oldestMillis } from './queues.js';
+import { NO_COUNTS, oldestMillis } from './queues.js';
 
 /** @import { Queue } from '../api/queues.js' */
 
@@ -26,11 +26,14 @@ import { oldestMillis } from './queues.js';
 const NEED_ATTENTION = ['LED_ELSEWHERE', 'QUEUE_PAUSED', 'NO_WORKERS', 'KEYS_PARKED', 'WORKERS_BUSY'];
 
 /**
- * AMQP consumers have neither keys nor leases that expire.
- * @param {Api.QueuePartitionReason} status
+ * Leaves out what does not concern the queue. AMQP consumers have neither keys nor leases that expire.
+ * @type {(status: Api.QueuePartitionReason, queue: Queue) => Api.QueuePartitionReason}
  */
-const inAmqpTerms = (status) =>
-  status.reason === 'ALL_LEASED' ? { ...status, message: 'All messages are delivered, and wait for an ack.' } : status;
+function simplified(status, { nativeQueue, statistics }) {
+  if (status.reason === 'NO_WORKERS' && statistics?.consumers === 0) return { ...status, message: 'The queue has no consumers.' };
+  if (status.reason === 'ALL_LEASED' && !nativeQueue) return { ...status, message: 'All messages are delivered, and wait for an ack.' };
+  return status;
+}
 
 /** @type {Page} */
 function consumersTab(queue, signal) {
@@ -147,9 +150,10 @@ export function queuePage(name, signal) {
         ['Out', rate(statistics?.delivered?.perSecond)],
       ])}
       ${deliveryStatus(
-        (statuses.value ?? []).map((status) => (current().nativeQueue ? status : inAmqpTerms(status))),
+        (statuses.value ?? []).map((status) => simplified(status, current())),
         NEED_ATTENTION,
       )}
+      ${when(!statistics, () => notice(`The counts are unknown. ${NO_COUNTS}`, 'warn'))}
       ${parkedKeys(current())}
       ${showTabs(pages, { Dead: Number(statistics?.dead) ? count(statistics?.dead) : '' })}`,
     )}`;

@@ -10,6 +10,8 @@ import { count, duration, rate } from '../format.js';
 import { link } from '../router.js';
 import { html, when } from '../view.js';
 
+export const NO_COUNTS = 'A leader of the queue did not respond, or still runs an older release.';
+
 /** @type {Column<Api.AmqpQueueInfo>[]} */
 export const MESSAGE_COLUMNS = [
   numeric('Ready', (queue) => queue.statistics?.ready),
@@ -29,7 +31,7 @@ export const QUEUE_COLUMNS = [
   {
     ...nameColumn('queue'),
     cell: ({ name, paused, statistics }) =>
-      html`${link(['queue', name])} ${when(paused, () => badge('paused', 'warn'))} ${when(!statistics, () => badge('unavailable', 'bad'))}`,
+      html`${link(['queue', name])} ${when(paused, () => badge('paused', 'warn'))} ${when(!statistics, () => badge('counts unknown', 'warn'))}`,
   },
   { name: 'Type', value: (queue) => (queue.nativeQueue ? 'work queue' : 'AMQP'), style: 'minor' },
   ...MESSAGE_COLUMNS,

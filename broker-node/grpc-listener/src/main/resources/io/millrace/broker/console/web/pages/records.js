@@ -96,6 +96,7 @@ function search(topic, values, signal) {
   return () => {
     const { records, last, line, running } = scan;
     const ending = result.error ? 'The search failed.' : ENDINGS[last?.end ?? 'SEARCH_RUNNING'];
+    const noMatch = last?.end === 'SEARCH_COMPLETE' ? 'No record matches.' : 'No match in the records that were scanned so far.';
     return html`
       <div class="pager" aria-busy=${!!running}>
         <span role="status">
@@ -109,7 +110,7 @@ function search(topic, values, signal) {
         }
       </div>
       ${when(result.error, problem)}
-      ${when(records.length || !result.error, () => recordTable(topic, records, running ? 'Searching…' : 'No record matches.'))}
+      ${when(records.length || !result.error, () => recordTable(topic, records, running ? 'Searching…' : noMatch))}
       ${when(line, (text) => snippet('command', text))}`;
   };
 }
