@@ -69,13 +69,19 @@ fi
 if point 7 "Five tasks in the console, on a desktop and on a phone"; then
   brokers ConsoleIT#actsOnKafkaAndAmqpClients
   verdict $? "each takes at most five clicks, and a Kafka or AMQP client sees its effect"
+  brokers ConsoleIT#worksWhileBrokersAreKilled -Dmillrace.console-cluster=true
+  verdict $? "the same on three brokers; the console works while one is down, and recovers when its own restarts"
+  earlier="$(.ci/released deploy)" && brokers ConsoleIT#worksDuringAnUpgrade -Dmillrace.other-lib="$earlier/deploy/target/lib"
+  verdict $? "it works beside brokers of the last release, and finalizes the upgrade"
 fi
 if point 8 "The console with 10,000 topics"; then
-  brokers ConsoleIT#measuresPagesWithManyTopics -Dmillrace.topics=10000
+  brokers ConsoleIT#measuresPagesWithManyTopics -Dmillrace.topics=10000 &&
+    awk '/^console with/ { pages++; if ($9 > 2000) slow++ } END { exit !pages || slow }' "$OUT/ConsoleIT#measuresPagesWithManyTopics.log"
   verdict $? "each page is usable within 2 s"
 fi
 if point 9 "A search for one key among 10 million records, beside a plain replay"; then
-  unit broker-node/server SearchSpeedTest -Dmillrace.search-records=10000000
+  # Tests otherwise run without the optimizing compiler.
+  unit broker-node/server SearchSpeedTest -Dmillrace.search-records=10000000 -Dtest.jvm.args='-Xmx768m -XX:MaxDirectMemorySize=2g -XX:+UseParallelGC'
   verdict $? "the key is found"
 fi
 if point 10 "The start of the test kit"; then

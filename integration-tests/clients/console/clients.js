@@ -6,12 +6,14 @@ import { call } from './support.js';
 const { Kafka, logLevel } = createRequire(new URL('../kafka/', import.meta.url))('kafkajs');
 const amqplib = createRequire(new URL('../amqp/', import.meta.url))('amqplib');
 
-const { listeners } = await call('Broker.DescribeBroker');
-const addressOf = (protocol) => listeners.filter(({ name }) => name === protocol).map(({ host, port }) => `${host}:${port}`)[0];
+async function addressOf(protocol) {
+  const { listeners } = await call('Broker.DescribeBroker');
+  return listeners.filter(({ name }) => name === protocol).map(({ host, port }) => `${host}:${port}`)[0];
+}
 
 export const kafka = new Kafka({
   clientId: 'checkout',
-  brokers: [addressOf('kafka')],
+  brokers: [await addressOf('kafka')],
   logLevel: logLevel.NOTHING,
   connectionTimeout: 30000,
 });
@@ -20,7 +22,8 @@ export const producer = kafka.producer({ idempotent: true });
 await Promise.all([admin.connect(), producer.connect()]);
 
 export async function connectAmqp(name) {
-  const connection = await amqplib.connect(`amqp://${addressOf('amqp')}`, { clientProperties: { connection_name: name } });
+  const connection = await amqplib.connect(`amqp://${await addressOf('amqp')}`, { clientProperties: { connection_name: name } });
+  connection.on('error', () => {}); // calls on a closed connection fail too
   return { connection, channel: await connection.createConfirmChannel() };
 }
 

@@ -103,7 +103,7 @@ async function disconnectConsumer(page, device) {
   const [stuck, healthy] = [await connectAmqp('worker-1'), await connectAmqp('worker-2')];
   const [held, taken] = [[], []];
   let closedWith;
-  stuck.connection.on('error', () => {}).on('close', (error) => (closedWith = error));
+  stuck.connection.on('close', (error) => (closedWith = error));
   await stuck.channel.prefetch(3);
   await stuck.channel.consume(queue, (message) => held.push(message));
   for (const body of ['a', 'b', 'c']) await send('', queue, body);

@@ -1,16 +1,26 @@
 package io.millrace.it;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.millrace.client.ClientConfig;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
 import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.Network;
 import io.millrace.testing.FullStage;
+import java.io.BufferedReader;
+import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -22,6 +32,10 @@ final class ConsoleIT {
     private static final Path SCRIPT = Path.of("clients/console").toAbsolutePath();
     private static final Path PICTURES = Path.of("target/console").toAbsolutePath();
     private static final Path CHROMIUM = Path.of("/usr/bin/chromium");
+    private static final Pattern REQUEST = Pattern.compile("(kill|start|upgrade) (\\d)");
+
+    /** The brokers of a cluster can have addresses in a network of their own. */
+    private static final String ANY_HOST = "http.console-hosts=*";
 
     @TempDir
     Path directory;
@@ -43,13 +57,75 @@ final class ConsoleIT {
         run("scale.js", false, System.getProperty("millrace.topics"));
     }
 
-    private void run(String script, boolean isSecured, String... options) throws Exception {
+    @Test
+    @EnabledIfSystemProperty(named = "millrace.console-cluster", matches = "true")
+    void worksWhileBrokersAreKilled() throws Exception {
+        requireInstalled();
+        try (ForkedCluster cluster =
+                ForkedCluster.startWithKafka(directory, 3, "--set", "amqp.port=0", "--set", ANY_HOST)) {
+            runInCluster(cluster);
+        }
+    }
+
+    /** The property names the jars of the last release. */
+    @Test
+    @EnabledIfSystemProperty(named = "millrace.other-lib", matches = ".+")
+    void worksDuringAnUpgrade() throws Exception {
+        requireInstalled();
+        Path released = Path.of(System.getProperty("millrace.other-lib"));
+        try (ForkedCluster cluster = ForkedCluster.startBuild(released, directory, 3)) {
+            cluster.awaitHealthy();
+            cluster.configure(ANY_HOST);
+            obey(cluster, "upgrade", 1);
+            runInCluster(cluster, "--upgrade");
+        }
+    }
+
+    private void runInCluster(ForkedCluster cluster, String... options) throws Exception {
+        cluster.awaitHealthy();
+        run(script(cluster.network(), "cluster.js", consoleUrl(cluster), options), line -> {
+            Matcher request = REQUEST.matcher(line);
+            if (request.matches()) {
+                obey(cluster, request.group(1), Integer.parseInt(request.group(2)));
+            }
+            return request.matches();
+        });
+    }
+
+    private static String consoleUrl(ForkedCluster cluster) {
+        try (MillraceClient client = Millrace.connect(ClientConfig.builder()
+                .bootstrap(cluster.bootstrap(1))
+                .forward(true)
+                .build())) {
+            return client.admin().describeBroker(1).listeners().stream()
+                    .filter(listener -> listener.name().equals("http"))
+                    .map(listener -> "http://" + cluster.network().host(1) + ":" + listener.port())
+                    .findAny()
+                    .orElseThrow();
+        }
+    }
+
+    private static void obey(ForkedCluster cluster, String verb, int broker) {
+        cluster.kill(broker);
+        if (verb.equals("upgrade")) {
+            cluster.install(broker, null);
+        }
+        if (!verb.equals("kill")) {
+            cluster.restart(broker);
+            cluster.awaitHealthy();
+        }
+    }
+
+    private static void requireInstalled() {
         boolean isInstalled = Files.isExecutable(CHROMIUM)
                 && Stream.of("console", "kafka", "amqp")
                         .allMatch(name ->
                                 Files.isDirectory(SCRIPT.resolveSibling(name).resolve("node_modules")));
         assumeTrue(System.getenv("CI") != null || isInstalled, "Chromium or npm packages are missing: run .ci/install");
-        Path output = directory.resolve("output.txt");
+    }
+
+    private void run(String script, boolean isSecured, String... options) throws Exception {
+        requireInstalled();
         // A browser drops its requests when an interface comes or goes, and other tests make networks meanwhile.
         try (Network network = Network.of(1);
                 ForkedBroker broker = ForkedBroker.in(directory.resolve("broker"))
@@ -63,13 +139,7 @@ final class ConsoleIT {
                         .under(network.wrapper(1).toArray(String[]::new))
                         .start()) {
             String url = (isSecured ? "https" : "http") + "://127.0.0.1:" + broker.httpPort();
-            List<String> command = new ArrayList<>(network.wrapper(1));
-            command.addAll(List.of("node", script, url, PICTURES.toString()));
-            command.addAll(List.of(options));
-            ProcessBuilder builder = new ProcessBuilder(command)
-                    .directory(SCRIPT.toFile())
-                    .redirectErrorStream(true)
-                    .redirectOutput(output.toFile());
+            ProcessBuilder builder = script(network, script, url, options);
             if (isSecured) {
                 builder.environment()
                         .put(
@@ -80,17 +150,44 @@ final class ConsoleIT {
                                 "ADMIN_TOKEN_FILE",
                                 broker.data().resolve("admin.token").toString());
             }
-            Process browser = builder.start();
-            try {
-                boolean hasEnded = browser.waitFor(10, TimeUnit.MINUTES);
-                String printed = Files.readString(output);
-                System.out.print(printed);
-                assertThat(hasEnded).as("the script ends: %s", printed).isTrue();
-                assertThat(browser.exitValue()).as(printed).isZero();
-            } finally {
-                browser.descendants().forEach(ProcessHandle::destroyForcibly);
-                browser.destroyForcibly();
-            }
+            run(builder, line -> false);
         }
+    }
+
+    /** Returns the command that runs a script on the machine of broker 1. */
+    private static ProcessBuilder script(Network network, String script, String url, String... options) {
+        List<String> command = new ArrayList<>(network.wrapper(1));
+        command.addAll(List.of("node", script, url, PICTURES.toString()));
+        command.addAll(List.of(options));
+        return new ProcessBuilder(command).directory(SCRIPT.toFile()).redirectErrorStream(true);
+    }
+
+    /** @param requests handles a printed line, and returns whether the script waits for a response */
+    private static void run(ProcessBuilder script, Predicate<String> requests) throws Exception {
+        Process browser = script.start();
+        var unused = browser.onExit()
+                .completeOnTimeout(browser, 10, TimeUnit.MINUTES)
+                .thenAccept(ConsoleIT::destroy);
+        StringBuilder printed = new StringBuilder();
+        try (BufferedReader lines = browser.inputReader(UTF_8);
+                Writer responses = browser.outputWriter(UTF_8)) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                System.out.println(line);
+                printed.append(line).append('\n');
+                if (requests.test(line)) {
+                    responses.write("done\n");
+                    responses.flush();
+                }
+            }
+            assertThat(browser.waitFor()).as(printed.toString()).isZero();
+        } finally {
+            destroy(browser);
+        }
+    }
+
+    /** Uses the handle, which leaves the output of the process readable. */
+    private static void destroy(Process browser) {
+        browser.descendants().forEach(ProcessHandle::destroyForcibly);
+        browser.toHandle().destroyForcibly();
     }
 }

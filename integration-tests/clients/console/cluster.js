@@ -1,0 +1,108 @@
+// Uses the console of broker 1 in a new cluster of three, while brokers are killed.
+// It prints "kill ID", "start ID" or "upgrade ID", and its caller responds with a line when that is done.
+//
+//   node cluster.js http://localhost:7071 /tmp/pictures
+//     --upgrade   brokers 2 and 3 run the last release
+
+import { createInterface } from 'node:readline';
+import { act, base64, buttonIn, call, go, inspect, inspectAll, onPage, row, until, withBrowser } from './support.js';
+
+const DEAD_LETTERS = 5000;
+const responses = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
+
+async function broker(request) {
+  console.log(request);
+  await responses.next();
+}
+
+const LISTS = { overview: '#/', topics: '#/topics', groups: '#/groups', queues: '#/queues', exchanges: '#/exchanges' };
+const PAGES = { ...LISTS, topic: '#/topic/orders', queue: '#/queue/jobs', clients: '#/clients', brokers: '#/brokers', broker: '#/broker/3' };
+
+const publish = (value, partition) => call('Produce.Publish', { topic: 'orders', records: [{ partition, value: base64(value) }] });
+
+async function createObjects() {
+  await call('Admin.CreateTopic', { name: 'orders', partitions: 6 });
+  await call('Queue.CreateQueue', { queue: 'jobs', topic: 'orders' });
+  for (let partition = 0; partition < 6; partition++) await publish('first', partition);
+}
+
+const healthy = (page) => inspectAll(page, { brokers: '#/brokers', broker: '#/broker/3' }, 'cluster-');
+
+async function loseBroker(page) {
+  await go(page, '#/');
+  await broker('kill 3');
+  await page.getByRole('link', { name: /broker 3/i }).first().waitFor();
+  await go(page, '#/topic/orders/records?text=first');
+  await page.getByText('Found 6 in 6 of 6 records').waitFor();
+  await go(page, '#/clients');
+  await page.getByText('This list lacks broker 3').waitFor();
+  await go(page, '#/broker/3');
+  await buttonIn(page, 'Drain').click();
+  await buttonIn(page.getByRole('dialog'), 'Drain').click();
+  await page.getByRole('dialog').getByRole('alert').waitFor(); // no other broker can take its replicas
+  await inspect(page, 'down-drain');
+}
+
+const brokerIsDown = (page) => inspectAll(page, PAGES, 'down-');
+
+/** The broker of the console is killed while it returns dead letters, and while another tab follows a topic. */
+async function restartOwnBroker(page) {
+  const { channel, connectAmqp } = await import('./clients.js');
+  await broker('start 3');
+  await channel.assertQueue('letters');
+  await channel.assertQueue('expiring', { deadLetterExchange: '', deadLetterRoutingKey: 'letters' });
+  for (let number = 0; number < DEAD_LETTERS; number++) channel.sendToQueue('expiring', Buffer.from(String(number)), { expiration: '1' });
+  await channel.waitForConfirms();
+  await until('all are dead', async () => (await channel.checkQueue('letters')).messageCount >= DEAD_LETTERS);
+  const tail = await page.context().newPage();
+  await go(tail, '#/topic/orders/records?live=on');
+  await tail.getByText('live', { exact: true }).waitFor();
+
+  await go(page, '#/queue/letters');
+  await buttonIn(page, 'Return all to source').click();
+  await page.getByRole('dialog').locator('.primary').click();
+  await until('the return has begun', async () => (await channel.checkQueue('expiring')).messageCount > 0);
+  await broker('kill 1');
+  await tail.getByText('The broker is not responding.').first().waitFor();
+  await page.getByText('The broker is not responding.').first().waitFor();
+  await inspect(page, 'own-broker-down');
+  await broker('start 1');
+
+  await publish('after the restart', 0);
+  await row(tail, 'after the restart').waitFor();
+  await page.keyboard.press('Escape');
+  await page.locator('main:not(:has(.problem))').waitFor();
+  const kept = new Set();
+  const restarted = await connectAmqp('check');
+  for (const queue of ['expiring', 'letters']) await restarted.channel.consume(queue, ({ content }) => kept.add(String(content)));
+  await until('no message is lost', () => kept.size === DEAD_LETTERS);
+}
+
+async function duringUpgrade(page) {
+  await go(page, '#/clients');
+  await page.getByText('This list lacks brokers 2, 3').waitFor();
+  await go(page, '#/topic/orders/records?text=first');
+  await page.getByText('Found 6 in 6 of 6 records').waitFor();
+  await inspectAll(page, LISTS, 'upgrade-');
+  for (const name of ['queue', 'brokers', 'broker']) {
+    await go(page, PAGES[name]);
+    await inspect(page, `upgrade-${name}`);
+  }
+}
+
+async function finalize(page) {
+  for (const id of [2, 3]) await broker(`upgrade ${id}`);
+  await go(page, '#/brokers');
+  await act(buttonIn(page, 'Finalize upgrade'), { effect: 'formats 2 to 3', command: 'millrace cluster finalize', confirm: 'finalize' });
+  await inspectAll(page, { clients: '#/clients' }, 'finalized-');
+  await page.getByText('This list lacks').waitFor({ state: 'detached' });
+}
+
+await withBrowser(async (browser) => {
+  if (process.argv[4] === '--upgrade') return onPage(browser, 'desktop', createObjects, duringUpgrade, finalize);
+  const { TASKS } = await import('./tasks.js');
+  await onPage(browser, 'desktop', createObjects, healthy, ...TASKS, loseBroker, brokerIsDown);
+  await onPage(browser, 'phone', brokerIsDown);
+  await onPage(browser, 'desktop', restartOwnBroker);
+});
+process.exit(0); // the clients are still connected
