@@ -179,8 +179,11 @@ public final class Metrics implements AutoCloseable {
                 .register(registry);
     }
 
-    /** Registers a metric of one shard. */
+    /** Registers a metric of one shard, unless it exists. */
     public void shardGauge(String name, String description, int shard, DoubleSupplier value) {
+        if (registry.find(name).tags(tags(shard)).gauge() != null) {
+            return;
+        }
         Gauge.builder(name, value::getAsDouble)
                 .description(description)
                 .tags(tags(shard))

@@ -33,8 +33,10 @@ class MetricsTest {
         warnings.start();
         log.addAppender(warnings);
         try (Metrics metrics = new Metrics()) {
-            metrics.shard(77, () -> null);
-            metrics.shard(77, () -> null);
+            for (int opened = 0; opened < 2; opened++) {
+                metrics.shard(77, () -> null);
+                metrics.shardGauge("millrace.test", "A figure.", 77, () -> 1);
+            }
 
             assertThat(metrics.value("millrace.shard.partitions")).isZero();
             assertThat(warnings.list)
