@@ -50,6 +50,8 @@ fi
 if point 2 "Three brokers become six, three, and six again"; then
   brokers BalancingIT#threeBrokersBecomeSixThreeAndSixAgain
   verdict $? "the shards follow the brokers, the load is even, and the balancer comes to rest"
+  brokers BalancingIT#aFourthBrokerGetsAShardThatIsRemovedWithIt
+  verdict $? "a broker can leave while its shard is being filled"
 fi
 if point 3 "A partition moves under native, Kafka and released clients"; then
   with_release ReassignedClientsIT
