@@ -240,6 +240,21 @@ abstract class InspectionCases {
     }
 
     @Test
+    void aHeldLetterStaysUnackedWhileOthersAreReturned() throws Exception {
+        int letters = 8;
+        declare(Map.of(), Map.of());
+        publish(0, letters);
+        reject(letters);
+        channel.basicGet(dead, false);
+        for (int offset = 1; offset < letters; offset++) {
+            client.queues()
+                    .inspect(dead)
+                    .resolve(Action.RETURN, new Selection(List.of(OffsetRange.of(0, offset)), null, work));
+            assertThat(bodies(dead, View.UNACKED)).containsExactly("0");
+        }
+    }
+
+    @Test
     void lettersStayIfTheirSourceIsFullOrGone() throws Exception {
         declare(Map.of("x-max-length", 2, "x-overflow", "reject-publish-dlx"), Map.of("x-max-length", 100));
         publish(0, 2);

@@ -271,8 +271,10 @@ public final class QueueDispatch {
     public CompletableFuture<List<UnackedMessage>> unacked(Place place, UUID queue) {
         return thread.call(() -> {
             LiveQueue known = live.get(queue);
+            // A rewrite removes the feed and disconnects listeners, which keep their leases and come back.
             return known != null
-                            && (known.hasWorkers() || known.hasFeed(place.id().number()))
+                            && (!known.workers().all().isEmpty()
+                                    || known.hasFeed(place.id().number()))
                     ? known.request(place.id().number(), FeedRequests::unacked)
                     : CompletableFuture.completedFuture(List.of());
         });
