@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>No extent references it, and a crash cannot restore such a reference: the file was seen dead, and the
  *       commit that made it dead is durable.
  *   <li>Its last raft index is below the floor: no replica requests its frames any more.
+ *   <li>No view that {@linkplain #keepFiles keeps its files} can reference it.
  * </ul>
  *
  * A dead file stays dead. Extents are added only at the end of the log, and to a file of moved extents only before it
@@ -47,9 +49,31 @@ public final class DeadFileCleaner {
      */
     private final Map<Integer, Long> seenDead = new HashMap<>();
 
+    /** One for each view that keeps its files. */
+    private final Set<KeptFiles> kept = ConcurrentHashMap.newKeySet();
+
+    /** Keeps the files that were live at a commit, until it is closed. */
+    public final class KeptFiles implements AutoCloseable {
+        private final long commits = index.commits();
+
+        private KeptFiles() {}
+
+        @Override
+        public void close() {
+            kept.remove(this);
+        }
+    }
+
     public DeadFileCleaner(SegmentMaintenance log, PartitionIndex index) {
         this.log = log;
         this.index = index;
+    }
+
+    /** Keeps the files of a view that the caller opens next. No transaction may be open during the call. */
+    public KeptFiles keepFiles() {
+        KeptFiles files = new KeptFiles();
+        kept.add(files);
+        return files;
     }
 
     /**
@@ -76,7 +100,8 @@ public final class DeadFileCleaner {
             seenAt = index.commits(); // the view contains no later commit
         }
         AppliedMark durable = index.durable();
-        long durableCommits = index.durableCommits();
+        // A view that is registered later is newer than the rows of this pass.
+        long deletableAt = kept.stream().mapToLong(files -> files.commits).reduce(index.durableCommits(), Math::min);
         Set<Integer> forgotten = new HashSet<>(rows.keySet());
         Set<Integer> stillDead = new HashSet<>();
         int deleted = 0;
@@ -88,7 +113,7 @@ public final class DeadFileCleaner {
                 continue;
             }
             long since = seenDead.computeIfAbsent(file, any -> seenAt);
-            if (since <= durableCommits && deleted < limit) {
+            if (since <= deletableAt && deleted < limit) {
                 log.delete(file);
                 forgotten.add(file);
                 deleted++;

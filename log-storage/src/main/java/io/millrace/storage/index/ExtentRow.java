@@ -1,12 +1,16 @@
 package io.millrace.storage.index;
 
+import io.millrace.storage.BlockLocation;
 import io.millrace.storage.Extent;
+import io.millrace.storage.PackId;
 import io.millrace.storage.Rows.Row;
 import io.millrace.storage.StorageException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A row of EXTENTS: the location of consecutive batches of one partition in the shard log of this replica. Immutable.
+ * A row of EXTENTS: the location of consecutive batches of one partition. They are in the shard log of this replica, or
+ * <em>offloaded</em>: in a block of the object store. Immutable.
  *
  * <p>The bytes of the batches come first, contiguously; the facts (columns) of all of them follow. The interval from
  * base to last offset may have gaps, also at its ends: records that were compacted away, and offsets that were never
@@ -16,10 +20,13 @@ import java.nio.ByteBuffer;
  * {@link RowBytes}): file, position, length, facts length, last offset − base offset, batches, records, maximum
  * timestamp (zigzag). Version 2 adds the time of the append, which rows of version 1 do not have.
  *
+ * <p>Version 3 (formats 3) is used only for a block: repository, backup, random bits, position, level, length, last
+ * offset − base offset, batches, records, maximum timestamp (zigzag), time of the append (zigzag).
+ *
  * @param partition handle of the partition, an unsigned 32-bit number
  * @param baseOffset of the first batch
  * @param lastOffset last offset of the last batch, ≥ base offset
- * @param file number of the segment file
+ * @param file number of the segment file; -1 for a block
  * @param position first byte of the first batch in the file
  * @param length bytes of the batches
  * @param factsLength bytes of the facts after them; 0: none
@@ -29,6 +36,7 @@ import java.nio.ByteBuffer;
  *     so that it never decreases from row to row
  * @param appendedMillis time of the append by the clock of the shard, in milliseconds since the epoch; never
  *     decreases from row to row; {@link #UNKNOWN} if a version without this field wrote the row
+ * @param block null: the batches are in the shard log
  */
 public record ExtentRow(
         int partition,
@@ -41,16 +49,19 @@ public record ExtentRow(
         int batches,
         int records,
         long maxTimestamp,
-        long appendedMillis) {
+        long appendedMillis,
+        @Nullable BlockLocation block) {
     public static final long UNKNOWN = -1;
 
     static final int KEY_BYTES = Integer.BYTES + Long.BYTES;
     private static final int VERSION = 2;
+    private static final int BLOCK_VERSION = 3;
+    private static final int NO_FILE = -1;
 
     public ExtentRow {
         if (baseOffset < 0
                 || lastOffset < baseOffset
-                || file < 0
+                || (block == null ? file < 0 : file != NO_FILE || position != 0 || factsLength != 0)
                 || position < 0
                 || length <= 0
                 || factsLength < 0
@@ -63,6 +74,60 @@ public record ExtentRow(
                     + "+"
                     + factsLength + ", " + batches + " batches, " + records + " records");
         }
+    }
+
+    /** Creates a row of batches in the shard log. */
+    public ExtentRow(
+            int partition,
+            long baseOffset,
+            long lastOffset,
+            int file,
+            int position,
+            int length,
+            int factsLength,
+            int batches,
+            int records,
+            long maxTimestamp,
+            long appendedMillis) {
+        this(
+                partition,
+                baseOffset,
+                lastOffset,
+                file,
+                position,
+                length,
+                factsLength,
+                batches,
+                records,
+                maxTimestamp,
+                appendedMillis,
+                null);
+    }
+
+    /** Returns a row of batches in the object store. */
+    public static ExtentRow ofBlock(
+            int partition,
+            long baseOffset,
+            long lastOffset,
+            BlockLocation location,
+            int length,
+            int batches,
+            int records,
+            long maxTimestamp,
+            long appendedMillis) {
+        return new ExtentRow(
+                partition,
+                baseOffset,
+                lastOffset,
+                NO_FILE,
+                0,
+                length,
+                0,
+                batches,
+                records,
+                maxTimestamp,
+                appendedMillis,
+                location);
     }
 
     /** Returns a row of one batch with an unknown append time. */
@@ -88,14 +153,30 @@ public record ExtentRow(
                 UNKNOWN);
     }
 
-    /** Returns the location of the batches. */
+    /** Returns whether the row references the object store. */
+    public boolean isOffloaded() {
+        return block != null;
+    }
+
+    /** Returns the location of the batches in the object store. The row must be offloaded. */
+    public BlockLocation location() {
+        if (block == null) {
+            throw new IllegalStateException("the extent is not in the object store: " + this);
+        }
+        return block;
+    }
+
+    /** Returns the location of the batches in the shard log. The row must not be offloaded. */
     public Extent extent() {
+        if (block != null) {
+            throw new IllegalStateException("the extent is not in the shard log: " + this);
+        }
         return new Extent(file, position, length);
     }
 
     /** Returns the bytes of the file that this row keeps live. */
     public int liveBytes() {
-        return length + factsLength;
+        return block == null ? length + factsLength : 0;
     }
 
     /** Returns a row for the same batches and facts at another location. */
@@ -119,6 +200,21 @@ public record ExtentRow(
     }
 
     public byte[] value() {
+        if (block != null) {
+            return new RowBytes(BLOCK_VERSION, 56)
+                    .unsigned(block.pack().repository())
+                    .unsigned(block.pack().backup())
+                    .unsigned(block.pack().random())
+                    .unsigned(block.position())
+                    .unsigned(block.level())
+                    .unsigned(length)
+                    .unsigned(lastOffset - baseOffset)
+                    .unsigned(batches)
+                    .unsigned(records)
+                    .signed(maxTimestamp)
+                    .signed(appendedMillis)
+                    .toArray();
+        }
         boolean hasTime = appendedMillis != UNKNOWN;
         RowBytes out = new RowBytes(hasTime ? VERSION : 1, 40)
                 .unsigned(file)
@@ -134,22 +230,25 @@ public record ExtentRow(
 
     /** Decodes a row. Throws CORRUPT if the bytes are not a valid row, NEWER_FORMAT if the version is unknown. */
     public static ExtentRow of(byte[] key, byte[] value) {
-        RowBytes.Reader in = new RowBytes.Reader("extents", value, VERSION);
+        RowBytes.Reader in = new RowBytes.Reader("extents", value, BLOCK_VERSION);
         if (key.length != KEY_BYTES) {
             throw new StorageException(StorageException.Kind.CORRUPT, "Invalid extent key of " + key.length + " bytes");
         }
         ByteBuffer keyBytes = ByteBuffer.wrap(key);
         int partition = keyBytes.getInt();
         long baseOffset = keyBytes.getLong();
-        int file = in.size();
-        int position = in.size();
+        BlockLocation block = in.version() == BLOCK_VERSION
+                ? new BlockLocation(new PackId(in.size(), in.count(), in.unsigned()), in.size(), in.size())
+                : null;
+        int file = block == null ? in.size() : NO_FILE;
+        int position = block == null ? in.size() : 0;
         int length = in.size();
-        int factsLength = in.size();
+        int factsLength = block == null ? in.size() : 0;
         long span = in.count();
         int batches = in.size();
         int records = in.size();
         long maxTimestamp = in.signed();
-        long appendedMillis = in.version() == 1 ? UNKNOWN : in.count();
+        long appendedMillis = in.version() == 1 ? UNKNOWN : block == null ? in.count() : in.signed();
         in.end();
         try {
             return new ExtentRow(
@@ -163,7 +262,8 @@ public record ExtentRow(
                     batches,
                     records,
                     maxTimestamp,
-                    appendedMillis);
+                    appendedMillis,
+                    block);
         } catch (IllegalArgumentException e) {
             throw new StorageException(StorageException.Kind.CORRUPT, "Invalid extent row in the index", e);
         }
@@ -173,7 +273,7 @@ public record ExtentRow(
         return of(row.key(), row.value());
     }
 
-    static byte[] key(int partition, long offset) {
+    public static byte[] key(int partition, long offset) {
         return ByteBuffer.allocate(KEY_BYTES).putInt(partition).putLong(offset).array();
     }
 }

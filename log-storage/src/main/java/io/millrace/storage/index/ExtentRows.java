@@ -33,7 +33,9 @@ public final class ExtentRows {
      */
     public static void put(Rows rows, ExtentRow extent, long raftIndex) {
         rows.put(Family.EXTENTS, extent.key(), extent.value());
-        FileRows.append(rows, extent, raftIndex);
+        if (!extent.isOffloaded()) {
+            FileRows.append(rows, extent, raftIndex);
+        }
     }
 
     /**
@@ -64,17 +66,41 @@ public final class ExtentRows {
      * Replaces extents with one extent, or with none. The bytes of the replaced extents are dead from then on.
      *
      * @param replaced all extents of the partition from the first to the last of them
-     * @param extent within their offsets, with the running maximum of the last of them
+     * @param extent overlaps no other extent, and has the running maximum of the last of them
      * @param raftIndex of the entry whose frame holds the new bytes
      */
     public static void replace(Rows rows, List<ExtentRow> replaced, @Nullable ExtentRow extent, long raftIndex) {
-        for (ExtentRow each : replaced) {
-            rows.delete(Family.EXTENTS, each.key());
-            FileRows.subtract(rows, each.file(), each.liveBytes());
-        }
+        replaced.forEach(each -> delete(rows, each));
         if (extent != null) {
             put(rows, extent, raftIndex);
         }
+    }
+
+    private static void delete(Rows rows, ExtentRow extent) {
+        rows.delete(Family.EXTENTS, extent.key());
+        if (!extent.isOffloaded()) {
+            FileRows.subtract(rows, extent.file(), extent.liveBytes());
+        }
+    }
+
+    /** Returns a digest of extents without their locations, which are local to a replica. */
+    public static long digest(List<ExtentRow> extents) {
+        long digest = extents.size();
+        for (ExtentRow each : extents) {
+            digest = digest * 31 + each.baseOffset();
+            digest = Long.rotateLeft(digest * 0x9e37_79b9_7f4a_7c15L, 29) ^ each.lastOffset();
+            digest = Long.rotateLeft(digest * 0x9e37_79b9_7f4a_7c15L, 29) ^ each.length();
+            digest = Long.rotateLeft(digest * 0x9e37_79b9_7f4a_7c15L, 29)
+                    ^ ((long) each.batches() << 32 | each.records());
+        }
+        return digest;
+    }
+
+    /** Returns the extents that overlap the offsets from {@code first} to {@code last}; at most {@code limit}. */
+    public static List<ExtentRow> overlapping(Rows rows, int partition, long first, long last, int limit) {
+        List<ExtentRow> found = new ArrayList<>();
+        scan(rows, partition, first, row -> row.baseOffset() <= last && found.add(row) && found.size() < limit);
+        return found;
     }
 
     /**
@@ -226,14 +252,15 @@ public final class ExtentRows {
         long records = 0;
         long batchBytes = 0;
         long bytes = 0;
+        long offloadedBytes = 0;
         for (ExtentRow extent : dropped) {
-            rows.delete(Family.EXTENTS, extent.key());
-            FileRows.subtract(rows, extent.file(), extent.liveBytes());
+            delete(rows, extent);
             records += extent.records();
             batchBytes += extent.length();
-            bytes += extent.liveBytes();
+            bytes += extent.length() + extent.factsLength();
+            offloadedBytes += extent.isOffloaded() ? extent.length() : 0;
         }
-        return new Dropped(dropped.size(), records, batchBytes, bytes, !more[0]);
+        return new Dropped(dropped.size(), records, batchBytes, bytes, offloadedBytes, !more[0]);
     }
 
     private static ExtentRow floor(Rows rows, ExtentRow lowest, long offset) {
@@ -261,7 +288,9 @@ public final class ExtentRows {
      *
      * @param batchBytes bytes of the batches alone
      * @param bytes that are dead now: batches and facts
+     * @param offloadedBytes the part of both that was in the object store
      * @param complete whether nothing is left to delete
      */
-    public record Dropped(int extents, long records, long batchBytes, long bytes, boolean complete) {}
+    public record Dropped(
+            int extents, long records, long batchBytes, long bytes, long offloadedBytes, boolean complete) {}
 }

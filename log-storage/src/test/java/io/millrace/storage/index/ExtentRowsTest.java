@@ -90,6 +90,7 @@ class ExtentRowsTest {
                             expected.stream().mapToLong(ExtentRow::records).sum(),
                             expected.stream().mapToLong(ExtentRow::length).sum(),
                             expected.stream().mapToLong(ExtentRow::liveBytes).sum(),
+                            0,
                             model.stream().noneMatch(extent -> extent.lastOffset() < below)));
             for (FileRow file : FileRows.all(rows)) {
                 assertThat(file.liveBytes()).isEqualTo(bytesIn(model, file.file()) + bytesIn(others, file.file()));
@@ -101,7 +102,7 @@ class ExtentRowsTest {
         List<ExtentRow> left = new ArrayList<>();
         ExtentRows.scan(rows, PARTITION + 1, 0, left::add);
         assertThat(left).isEqualTo(others);
-        assertThat(ExtentRows.drop(rows, PARTITION, 1)).isEqualTo(new Dropped(0, 0, 0, 0, true));
+        assertThat(ExtentRows.drop(rows, PARTITION, 1)).isEqualTo(new Dropped(0, 0, 0, 0, 0, true));
     }
 
     @Test
@@ -184,7 +185,7 @@ class ExtentRowsTest {
         assertKind(Kind.CORRUPT, () -> ExtentRow.of(ExtentRow.key(1, -1), value));
         assertKind(Kind.CORRUPT, () -> ExtentRow.of(ExtentRow.key(1, Long.MAX_VALUE), value));
         assertKind(Kind.CORRUPT, () -> ExtentRow.of(ExtentRow.key(1, 1), new byte[] {0}));
-        assertKind(Kind.NEWER_FORMAT, () -> ExtentRow.of(ExtentRow.key(1, 1), new byte[] {3}));
+        assertKind(Kind.NEWER_FORMAT, () -> ExtentRow.of(ExtentRow.key(1, 1), new byte[] {4}));
         assertKind(Kind.CORRUPT, () -> FileRow.of(new byte[] {-1, 0, 0, 0}, new byte[] {1, 0, 0}));
         assertKind(Kind.CORRUPT, () -> FileRow.of(new byte[4], new byte[] {1, 0, 0, 0}));
         assertKind(Kind.CORRUPT, () -> FileRow.of(new byte[4], new byte[] {2, 0, 0, 9})); // no file of moved extents
@@ -229,7 +230,8 @@ class ExtentRowsTest {
                         0,
                         ExtentRow.UNKNOWN),
                 new ExtentRow(7, 5, 9, 3, 64, 100, 0, 1, 5, 1_767_225_600_000L, 1_767_225_601_234L))) {
-            now.add("extent " + hex(row.key()) + " " + hex(row.value()) + " " + row);
+            now.add("extent " + hex(row.key()) + " " + hex(row.value()) + " "
+                    + row.toString().replace(", block=null", ""));
             assertThat(ExtentRow.of(row.key(), row.value())).isEqualTo(row);
         }
         for (FileRow row : List.of(

@@ -107,14 +107,14 @@ public final class NewestExtents implements ObservedTransaction.Copy {
         return longer;
     }
 
-    /** Returns the extent that a write adds; null if it deletes or moves one, or changes an epoch. */
+    /** Returns the extent that a write adds; null if it deletes, moves or offloads one, or changes an epoch. */
     private static @Nullable ExtentRow appended(Write write) {
         byte[] value = write.value();
         if (write.family() != Family.EXTENTS || value == null) {
             return null;
         }
         ExtentRow row = ExtentRow.of(write.key(), value);
-        return ShardLog.isMoved(row.file()) ? null : row;
+        return row.isOffloaded() || ShardLog.isMoved(row.file()) ? null : row;
     }
 
     /** The keys of both families begin with the partition handle. */
