@@ -8,6 +8,7 @@ import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import io.millrace.internal.v1.BlockExtent;
 import io.millrace.internal.v1.ConnectionsRequest;
 import io.millrace.internal.v1.EntryHeader;
 import io.millrace.internal.v1.ImportRequest;
@@ -62,6 +63,7 @@ class DescriptorTest {
                         VerifyReplicasRequest.getDescriptor(),
                         EntryHeader.getDescriptor(),
                         ImportRequest.getDescriptor(),
+                        BlockExtent.getDescriptor(),
                         MetadataEntry.getDescriptor(),
                         LayoutCommand.getDescriptor(),
                         MeasuredLoad.getDescriptor(),

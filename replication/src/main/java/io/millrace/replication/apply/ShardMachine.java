@@ -69,6 +69,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
     private final OwnerEpochs owners = new OwnerEpochs();
     private final EntrySequence appliedEntries = new EntrySequence();
     private final ChecksumSnapshots sums = new ChecksumSnapshots();
+    private final SnapshotViews snapshots;
     private final LeaseTimes leaseTimes;
     private final LongAdder appendedBytes = new LongAdder();
     private final LongAdder appendedRecords = new LongAdder();
@@ -100,6 +101,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
         this.listener = listener;
         this.watchers = watchers;
         this.leaseTimes = leaseTimes;
+        this.snapshots = new SnapshotViews(index, cleaner);
         this.applied = index.applied();
         try (PartitionIndex.View view = index.view()) {
             this.timeMicros = ShardRow.timeMicros(view);
@@ -134,6 +136,10 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
 
     public ChecksumSnapshots sums() {
         return sums;
+    }
+
+    public SnapshotViews snapshots() {
+        return snapshots;
     }
 
     /** Returns T of the last applied entry; {@link Long#MIN_VALUE}: there is none yet. */
@@ -183,6 +189,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
                 firstFrame = FrameRow.drop(rows, firstFrame, payloadFloor);
                 cleaner.forgetDeleted(rows);
                 rows.commit(mark);
+                snapshots.applied(raftIndex, header, result.results());
             } finally {
                 transaction.unlock();
             }

@@ -17,6 +17,7 @@ import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.FencedRow;
 import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.row.TiersRow;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the extents of one partition. It relies on extents being added only at the end and removed only at the start,
- * and throws a {@link io.millrace.error.FaultException} if batches were replaced.
+ * and throws a {@link io.millrace.error.FaultException} if batches were replaced. Of an offloaded extent, it sends only
+ * the row.
  */
 final class ExtentExport {
     private static final int NO_HANDLE = 0;
@@ -39,6 +41,7 @@ final class ExtentExport {
     /** The partition at the start. Its records are history, which is throttled. */
     private final Partition initial;
 
+    private final long initialLocalBytes;
     private long replacements;
     private int targetHandle;
     private long sentStart;
@@ -56,6 +59,8 @@ final class ExtentExport {
         this.source = source;
         this.initial = Objects.requireNonNullElse(
                 PartitionRow.find(rows, id), Partition.fresh(new NewPartition(id, 0, 0), NO_HANDLE));
+        this.initialLocalBytes =
+                initial.bytes() - TiersRow.get(rows, initial.handle()).offloadedBytes();
         this.replacements = CleaningRow.get(rows, initial.handle()).replacements();
         if (replacements > 0) {
             ExtentRows.scan(rows, initial.handle(), 0, this::skip);
@@ -89,7 +94,7 @@ final class ExtentExport {
         sentEnd = copy.getEnd();
         replacements = copy.getReplacements();
         double lacking = (double) (initial.logEnd() - Math.max(sentEnd, initial.logStart()));
-        return lacking <= 0 ? 0 : (long) (lacking / (initial.logEnd() - initial.logStart()) * initial.bytes());
+        return lacking <= 0 ? 0 : (long) (lacking / (initial.logEnd() - initial.logStart()) * initialLocalBytes);
     }
 
     /**
@@ -104,7 +109,7 @@ final class ExtentExport {
         }
         if (partition.handle() != initial.handle()
                 || CleaningRow.get(rows, partition.handle()).replacements() != replacements) {
-            throw failure("was compacted or erased during the copy");
+            throw failure("was compacted, erased or offloaded during the copy");
         }
         if (fenceTerm.isEmpty() && sentEnd >= partition.logEnd() && sentStart == partition.logStart()) {
             return true;
@@ -127,17 +132,31 @@ final class ExtentExport {
     private boolean addExtents(ImportDraft draft, ImportStep.Log.Builder log, Rows rows, List<EpochStart> epochs) {
         boolean[] isThrough = {true};
         ExtentRows.scan(rows, initial.handle(), Math.max(sentStart, sentEnd), extent -> {
-            boolean fits = draft.batchBytes() == 0 || extent.length() <= draft.room();
-            ByteBuffer batches = fits ? source.read(id, extent, epochs) : null;
-            if (batches == null) {
+            if (!add(draft, log, extent, epochs)) {
                 isThrough[0] = false;
                 return false;
             }
-            draft.addExtent(log, extent, batches, extent.baseOffset() < initial.logEnd());
             sentEnd = extent.lastOffset() + 1;
             return sentEnd < passEnd;
         });
         return isThrough[0];
+    }
+
+    /** Returns false if the extent must wait for the next import. */
+    private boolean add(ImportDraft draft, ImportStep.Log.Builder log, ExtentRow extent, List<EpochStart> epochs) {
+        if (extent.isOffloaded()) {
+            if (draft.room() <= 0 && log.getExtentsCount() > 0) {
+                return false;
+            }
+            draft.addOffloaded(log, extent);
+            return true;
+        }
+        boolean fits = draft.batchBytes() == 0 || extent.length() <= draft.room();
+        ByteBuffer batches = fits ? source.read(id, extent, epochs) : null;
+        if (batches != null) {
+            draft.addExtent(log, extent, batches, extent.baseOffset() < initial.logEnd());
+        }
+        return batches != null;
     }
 
     private @Nullable Partition current(Rows rows) {

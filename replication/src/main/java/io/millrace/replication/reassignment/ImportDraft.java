@@ -9,6 +9,7 @@ import io.millrace.replication.state.queue.FirstLeases;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
 import io.millrace.replication.state.reassignment.ReassignmentPayloads;
 import io.millrace.replication.state.row.StateRange;
+import io.millrace.replication.state.tier.BlockMessages;
 import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -66,7 +67,23 @@ final class ImportDraft {
 
     /** @param log the one that was added last */
     void addExtent(ImportStep.Log.Builder log, ExtentRow extent, ByteBuffer bytes, boolean isHistory) {
-        log.addExtentsBuilder()
+        log.addExtents(describe(extent));
+        batches.add(bytes);
+        batchBytes += extent.length();
+        historyBytes += isHistory ? extent.length() : 0;
+        size += ITEM_BYTES + extent.length();
+        items++;
+    }
+
+    /** Adds an extent whose bytes stay in the object store. */
+    void addOffloaded(ImportStep.Log.Builder log, ExtentRow extent) {
+        log.addExtents(describe(extent).setLocation(BlockMessages.encode(extent.location())));
+        size += 2 * ITEM_BYTES;
+        items++;
+    }
+
+    private static ImportStep.Batches.Builder describe(ExtentRow extent) {
+        return ImportStep.Batches.newBuilder()
                 .setBaseOffset(extent.baseOffset())
                 .setLastOffset(extent.lastOffset())
                 .setLength(extent.length())
@@ -74,11 +91,6 @@ final class ImportDraft {
                 .setRecords(extent.records())
                 .setMaxTimestamp(extent.maxTimestamp())
                 .setAppendedMillis(extent.appendedMillis());
-        batches.add(bytes);
-        batchBytes += extent.length();
-        historyBytes += isHistory ? extent.length() : 0;
-        size += ITEM_BYTES + extent.length();
-        items++;
     }
 
     /** Omits leases that are too large. The target then waits for their end. */

@@ -592,6 +592,16 @@ public final class Shard implements AutoCloseable {
         return reassignments;
     }
 
+    /** Returns the snapshots for backups. */
+    public ShardSnapshots snapshots() {
+        return new ShardSnapshots(this, machine.snapshots(), this::submit, nanoTime);
+    }
+
+    /** Returns the commands for blocks in the object store. */
+    public ShardBlocks blocks() {
+        return new ShardBlocks(this, nanoTime);
+    }
+
     /** Returns the stored extents of this replica, for scrubs, comparisons and repairs. */
     public StoredExtents stored() {
         return stored;
@@ -650,7 +660,7 @@ public final class Shard implements AutoCloseable {
         }
     }
 
-    private <T> T reading(Supplier<T> read) {
+    <T> T reading(Supplier<T> read) {
         checkAvailable();
         try {
             return read.get();

@@ -17,7 +17,6 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.MarkCompacted;
 import io.millrace.replication.state.ShardCommand.ReplaceBatches;
-import io.millrace.replication.state.command.BatchReplacement;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.EpochRow;
@@ -161,7 +160,7 @@ public record StoredBatches(
     public boolean replace(PartitionId id, List<ExtentRow> replaced, @Nullable Remainder by) {
         ExtentRow first = replaced.get(0);
         long last = replaced.get(replaced.size() - 1).lastOffset();
-        long seen = BatchReplacement.digest(replaced);
+        long seen = ExtentRows.digest(replaced);
         ReplaceBatches command = by == null
                 ? ReplaceBatches.byNothing(first.partition(), first.baseOffset(), last, seen)
                 : new ReplaceBatches(

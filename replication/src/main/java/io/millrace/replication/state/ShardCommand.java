@@ -47,6 +47,9 @@ public sealed interface ShardCommand<R extends CommandResult> {
     /** A command of transactions. The package {@code transaction} declares them. */
     non-sealed interface Transactional<R extends CommandResult> extends ShardCommand<R> {}
 
+    /** A command of backups and tiered storage. The package {@code tier} declares them. */
+    non-sealed interface Tiering<R extends CommandResult> extends ShardCommand<R> {}
+
     /** Changes nothing. A read that follows it on the same replica sees all writes that were acknowledged before it. */
     record ReadBarrier() implements ShardCommand<BarrierPassed> {}
 

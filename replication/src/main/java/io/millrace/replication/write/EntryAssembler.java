@@ -13,6 +13,7 @@ import io.millrace.replication.state.sequence.JointSequencer;
 import io.millrace.replication.state.sequence.Sequencer;
 import io.millrace.replication.state.sequence.UniqueIds;
 import io.millrace.replication.state.sequence.UniqueIds.Fresh;
+import io.millrace.replication.state.tier.TieringCommand.TakeSnapshot;
 import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
 import io.millrace.replication.write.WriteRequest.Append;
 import io.millrace.replication.write.WriteRequest.Command;
@@ -106,6 +107,9 @@ final class EntryAssembler {
                     fencingEntry = sequencer.entry();
                 }
                 entry.add(command);
+                if (command.command() instanceof TakeSnapshot) {
+                    break; // its view has the whole entry
+                }
             } else {
                 throw new AssertionError("unhandled request: " + request);
             }

@@ -84,6 +84,9 @@ public final class ShardWriter {
     /** Whether the writer waits for nothing but the next request. */
     private boolean isIdle;
 
+    /** How many entries do not wait for more requests: that of a snapshot, and that of the requests that it has delayed. */
+    private int urgentEntries;
+
     private volatile int entriesInFlight;
 
     /** The last applied entry, by the assembler's numbers. */
@@ -182,6 +185,9 @@ public final class ShardWriter {
         try {
             while (true) {
                 queue.takeTasks().forEach(Runnable::run);
+                if (queue.admitSnapshot()) {
+                    urgentEntries = 2;
+                }
                 expire();
                 Fault closed = queue.closedWhy();
                 if (closed == null) {
@@ -275,14 +281,17 @@ public final class ShardWriter {
             await(Long.MAX_VALUE, FOREVER);
             return;
         }
-        if (queue.size() == 0) {
+        if (!queue.hasNext()) {
             if (inFlight.isEmpty()) {
                 pace.calm();
             }
             await(0, FOREVER);
             return;
         }
-        if (!awaitMore()) {
+        if (urgentEntries > 0) {
+            urgentEntries--;
+            propose();
+        } else if (!awaitMore()) {
             propose();
         }
     }

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.replication.write.WriteRequest.Scheduled;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The queue of a shard's writer thread. It contains requests, oldest first, with a maximum number and total size; and
  * tasks, such as an entry's outcome, which are few. Any thread adds; the writer removes.
+ *
+ * <p>While a snapshot is {@link Scheduled}, requests that arrive after the beginning of its interval are not removed. The
+ * rule is about arrival times, so it also holds if the writer stalls.
  */
 final class WriteQueue implements EntryAssembler.Requests {
     private final long maxBytes;
@@ -52,6 +56,9 @@ final class WriteQueue implements EntryAssembler.Requests {
     @GuardedBy("lock")
     private @Nullable Fault closed;
 
+    /** The snapshot whose interval has not ended. Written under the lock. */
+    private volatile @Nullable Scheduled scheduled;
+
     WriteQueue(long maxBytes, int maxRequests, LongSupplier nanoTime) {
         this.maxBytes = maxBytes;
         this.maxRequests = maxRequests;
@@ -66,6 +73,9 @@ final class WriteQueue implements EntryAssembler.Requests {
         try {
             if (closed != null) {
                 return closed;
+            }
+            if (request instanceof Scheduled snapshot) {
+                return schedule(snapshot);
             }
             if (requests.size() >= maxRequests) {
                 return overloaded(request, "shard.queue.requests", maxRequests, requests.size() + 1L);
@@ -82,6 +92,50 @@ final class WriteQueue implements EntryAssembler.Requests {
         } finally {
             lock.unlock();
         }
+    }
+
+    @GuardedBy("lock")
+    private @Nullable Fault schedule(Scheduled snapshot) {
+        if (scheduled != null || nanoTime.getAsLong() - snapshot.earliestNanos() >= 0) {
+            return Fault.of(
+                    ErrorCode.DEADLINE_EXCEEDED, snapshot.resource(), "the shard has missed the time of the snapshot");
+        }
+        scheduled = snapshot;
+        news.signal();
+        return null;
+    }
+
+    /** Moves a scheduled snapshot to the front if its interval has ended. Returns whether it did. */
+    boolean admitSnapshot() {
+        Scheduled snapshot = scheduled;
+        if (snapshot == null || nanoTime.getAsLong() - snapshot.latestNanos() < 0) {
+            return false;
+        }
+        lock.lock();
+        try {
+            scheduled = null;
+            putBack(List.of(snapshot.command()));
+            return true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns whether {@link #poll} has a request. */
+    boolean hasNext() {
+        lock.lock();
+        try {
+            return next() != null;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @GuardedBy("lock")
+    private @Nullable WriteRequest next() {
+        WriteRequest first = requests.peekFirst();
+        Scheduled snapshot = scheduled;
+        return first != null && snapshot != null && first.queuedNanos() - snapshot.earliestNanos() >= 0 ? null : first;
     }
 
     /** Runs a task that offers requests. The writer takes none of them before the task has ended. */
@@ -133,7 +187,7 @@ final class WriteQueue implements EntryAssembler.Requests {
     public @Nullable WriteRequest poll(long maxSize) {
         lock.lock();
         try {
-            WriteRequest first = requests.peekFirst();
+            WriteRequest first = next();
             if (first == null || first.sizeInBytes() > maxSize) {
                 return null;
             }
@@ -149,6 +203,11 @@ final class WriteQueue implements EntryAssembler.Requests {
         lock.lock();
         try {
             List<WriteRequest> all = new ArrayList<>(requests);
+            Scheduled snapshot = scheduled;
+            if (snapshot != null) {
+                all.add(snapshot);
+                scheduled = null;
+            }
             requests.clear();
             bytes = 0;
             earliestDeadline = null;
@@ -229,7 +288,7 @@ final class WriteQueue implements EntryAssembler.Requests {
     }
 
     /**
-     * Waits for a task, a poke or the first deadline, at most {@code maxNanos}. It also ends as soon as requests of
+     * Waits for a task, a poke, the first deadline or a scheduled snapshot, at most {@code maxNanos}. It also ends as soon as requests of
      * {@code enoughBytes} are queued ({@link Long#MAX_VALUE}: it does not wait for requests).
      */
     void await(long enoughBytes, long maxNanos) throws InterruptedException {
@@ -237,9 +296,13 @@ final class WriteQueue implements EntryAssembler.Requests {
         try {
             awaitedBytes = enoughBytes;
             long left = maxNanos;
-            while (left > 0 && tasks.isEmpty() && !poked && (requests.isEmpty() || bytes < enoughBytes)) {
+            while (left > 0 && tasks.isEmpty() && !poked && (next() == null || bytes < enoughBytes)) {
                 Long earliest = earliestDeadline;
                 long untilDeadline = earliest == null ? Long.MAX_VALUE : earliest - nanoTime.getAsLong();
+                Scheduled snapshot = scheduled;
+                if (snapshot != null) {
+                    untilDeadline = Math.min(untilDeadline, snapshot.latestNanos() - nanoTime.getAsLong());
+                }
                 if (untilDeadline <= 0) {
                     break;
                 }

@@ -111,6 +111,44 @@ public sealed interface WriteRequest {
     }
 
     /**
+     * A snapshot at an instant that is known only as an interval. Requests that arrive after its beginning wait. At its
+     * end, the command is queued ahead of them.
+     *
+     * @param command fails with DEADLINE_EXCEEDED if the interval has begun already
+     */
+    record Scheduled(Command command, long earliestNanos, long latestNanos) implements WriteRequest {
+        @Override
+        public long deadlineNanos() {
+            return command.deadlineNanos();
+        }
+
+        @Override
+        public long queuedNanos() {
+            return command.queuedNanos();
+        }
+
+        @Override
+        public int sizeInBytes() {
+            return command.sizeInBytes();
+        }
+
+        @Override
+        public int headerBytes() {
+            return command.headerBytes();
+        }
+
+        @Override
+        public String resource() {
+            return command.resource();
+        }
+
+        @Override
+        public void fail(Fault fault) {
+            command.fail(fault);
+        }
+    }
+
+    /**
      * A command.
      *
      * @param payload batches of the command, from position to limit; empty: none

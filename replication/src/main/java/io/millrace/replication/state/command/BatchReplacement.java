@@ -8,13 +8,13 @@ import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.MarkCompacted;
 import io.millrace.replication.state.ShardCommand.ReplaceBatches;
 import io.millrace.replication.state.row.AbortedRows;
+import io.millrace.replication.state.row.BlockRows;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.Extent;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -22,21 +22,8 @@ import java.util.List;
  * an append does. So all replicas store the same bytes as of the same entry, and code that compares, copies or repairs
  * replicas needs no special case.
  */
-public final class BatchReplacement {
+final class BatchReplacement {
     private BatchReplacement() {}
-
-    /** Returns a digest of extents without their locations, which are local to a replica. */
-    public static long digest(List<ExtentRow> extents) {
-        long digest = extents.size();
-        for (ExtentRow each : extents) {
-            digest = digest * 31 + each.baseOffset();
-            digest = Long.rotateLeft(digest * 0x9e37_79b9_7f4a_7c15L, 29) ^ each.lastOffset();
-            digest = Long.rotateLeft(digest * 0x9e37_79b9_7f4a_7c15L, 29) ^ each.length();
-            digest = Long.rotateLeft(digest * 0x9e37_79b9_7f4a_7c15L, 29)
-                    ^ ((long) each.batches() << 32 | each.records());
-        }
-        return digest;
-    }
 
     static CommandResult replace(ReplaceBatches command, ApplyContext context) {
         context.retainPayload(); // whatever happens to the extents in it
@@ -46,30 +33,33 @@ public final class BatchReplacement {
         if (partition == null) {
             return unknown(command.partition());
         }
-        List<ExtentRow> replaced = new ArrayList<>();
-        ExtentRows.scan(rows, command.partition(), command.from(), row -> {
-            boolean isWithin = row.baseOffset() <= command.to();
-            return isWithin && replaced.add(row);
-        });
+        List<ExtentRow> replaced =
+                ExtentRows.overlapping(rows, command.partition(), command.from(), command.to(), Integer.MAX_VALUE);
         if (replaced.isEmpty()
                 || replaced.get(0).baseOffset() != command.from()
                 || replaced.get(replaced.size() - 1).lastOffset() != command.to()
-                || digest(replaced) != command.seen()) {
+                || ExtentRows.digest(replaced) != command.seen()) {
             return new ShardCommand.BatchesReplaced(false);
         }
-        long records = replaced.stream().mapToLong(ExtentRow::records).sum() - command.records();
-        long bytes = replaced.stream().mapToLong(ExtentRow::length).sum() - command.length();
         ExtentRows.replace(
                 rows,
                 replaced,
                 command.length() == 0 ? null : row(command, context.payload(), replaced),
                 context.raftIndex());
-        PartitionRow.put(rows, partition.without(partition.logStart(), records, bytes));
+        BlockRows.replaced(rows, replaced);
+        count(rows, partition, replaced, command.records(), command.length());
+        return new ShardCommand.BatchesReplaced(true);
+    }
+
+    /** Updates the sums of a partition whose extents were replaced by one with these records and bytes. */
+    static void count(Rows rows, Partition partition, List<ExtentRow> replaced, int records, int bytes) {
+        long fewerRecords = replaced.stream().mapToLong(ExtentRow::records).sum() - records;
+        long fewerBytes = replaced.stream().mapToLong(ExtentRow::length).sum() - bytes;
+        PartitionRow.put(rows, partition.without(partition.logStart(), fewerRecords, fewerBytes));
         CleaningRow.put(
                 rows,
-                command.partition(),
-                CleaningRow.get(rows, command.partition()).replaced());
-        return new ShardCommand.BatchesReplaced(true);
+                partition.handle(),
+                CleaningRow.get(rows, partition.handle()).replaced());
     }
 
     private static ExtentRow row(ReplaceBatches command, Extent place, List<ExtentRow> replaced) {

@@ -28,6 +28,7 @@ public final class CommandTypes {
                     WorkQueueCommands.TYPES,
                     TransactionTypes.TYPES,
                     ReassignmentCommands.TYPES,
+                    TieringCommands.TYPES,
                     MaintenanceCommands.TYPES)
             .flatMap(List::stream)
             .toList();

@@ -20,6 +20,7 @@ import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.ReassignmentRow;
 import io.millrace.replication.state.row.ShardRow;
 import io.millrace.replication.state.row.StateRange;
+import io.millrace.replication.state.tier.BlockMessages;
 import io.millrace.storage.Extent;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
@@ -172,22 +173,37 @@ final class ImportApplier {
             EpochRow.put(rows, log.getHandle(), new EpochStart(epoch.getLeaderEpoch(), epoch.getFirstOffset()));
         }
         for (ImportStep.Batches extent : log.getExtentsList()) {
-            Extent place = context.payload().slice(position, extent.getLength());
-            position += place.length();
-            ExtentRow row = new ExtentRow(
-                    log.getHandle(),
+            ExtentRows.put(rows, row(log.getHandle(), extent), context.raftIndex());
+        }
+    }
+
+    private ExtentRow row(int handle, ImportStep.Batches extent) {
+        if (extent.hasLocation()) {
+            return ExtentRow.ofBlock(
+                    handle,
                     extent.getBaseOffset(),
                     extent.getLastOffset(),
-                    place.file(),
-                    place.position(),
-                    place.length(),
-                    0,
+                    BlockMessages.decode(extent.getLocation()),
+                    extent.getLength(),
                     extent.getBatches(),
                     extent.getRecords(),
                     extent.getMaxTimestamp(),
                     extent.getAppendedMillis());
-            ExtentRows.put(rows, row, context.raftIndex());
         }
+        Extent place = context.payload().slice(position, extent.getLength());
+        position += place.length();
+        return new ExtentRow(
+                handle,
+                extent.getBaseOffset(),
+                extent.getLastOffset(),
+                place.file(),
+                place.position(),
+                place.length(),
+                0,
+                extent.getBatches(),
+                extent.getRecords(),
+                extent.getMaxTimestamp(),
+                extent.getAppendedMillis());
     }
 
     private static Refused invalid(String reason) {

@@ -24,6 +24,7 @@ import io.millrace.replication.state.ShardCommand.ProducersExpired;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.row.AbortedRows;
+import io.millrace.replication.state.row.BlockRows;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.FencedRow;
 import io.millrace.replication.state.row.PartitionRow;
@@ -150,6 +151,7 @@ final class PartitionCommands {
         }
         int handle = partition.handle();
         ExtentRows.Dropped dropped = ExtentRows.dropBelow(rows, handle, partition.logStart(), start, Integer.MAX_VALUE);
+        BlockRows.trimmed(rows, partition, start, dropped);
         EpochRow.trim(rows, handle, start);
         AbortedRows.delete(rows, partition, partition.logStart(), start);
         PartitionRow.put(rows, partition.without(start, dropped.records(), dropped.batchBytes()));

@@ -3,6 +3,7 @@ package io.millrace.replication.state.command;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.row.AbortedRows;
+import io.millrace.replication.state.row.BlockRows;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.IdRows;
@@ -53,6 +54,7 @@ final class PartitionDrop {
         OpenRows.deleteAll(rows, handle);
         AbortedRows.delete(rows, partition, 0, partition.logEnd());
         CleaningRow.delete(rows, handle);
+        BlockRows.deleteAll(rows, partition);
         QueueRows.deletePartition(rows, handle);
         PartitionRow.delete(rows, partition);
         left--;
@@ -62,6 +64,7 @@ final class PartitionDrop {
     private void trim(Partition partition, ExtentRows.Dropped extents) {
         ExtentRow first = ExtentRows.locate(rows, partition.handle(), partition.logStart());
         long start = first == null ? partition.logEnd() : first.baseOffset();
+        BlockRows.trimmed(rows, partition, start, extents);
         PartitionRow.put(rows, partition.without(start, extents.records(), extents.batchBytes()));
     }
 }

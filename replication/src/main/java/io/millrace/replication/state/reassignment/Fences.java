@@ -40,6 +40,10 @@ import io.millrace.replication.state.row.FencedRow;
 import io.millrace.replication.state.row.GroupRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.ReassignmentRow;
+import io.millrace.replication.state.tier.TieringCommand.CommitBlocks;
+import io.millrace.replication.state.tier.TieringCommand.DropBlocks;
+import io.millrace.replication.state.tier.TieringCommand.EvictBlocks;
+import io.millrace.replication.state.tier.TieringCommand.TakeSnapshot;
 import io.millrace.replication.state.transaction.TransactionCommand.AbortTransaction;
 import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants;
 import io.millrace.replication.state.transaction.TransactionCommand.CheckTransaction;
@@ -113,6 +117,10 @@ public final class Fences {
                             fences.producers(c.fences()) || c.ids().stream().anyMatch(fences::slot)),
             exempt(WriteMarkers.class), // skips fenced partitions, and reports that it is incomplete
             exempt(ReadBarrier.class), // the read that follows it is fenced
+            exempt(CommitBlocks.class), // these three skip the blocks of fenced partitions
+            exempt(EvictBlocks.class),
+            exempt(DropBlocks.class),
+            exempt(TakeSnapshot.class),
             exempt(TakeSums.class),
             exempt(OrderErasure.class),
             exempt(FillLog.class),

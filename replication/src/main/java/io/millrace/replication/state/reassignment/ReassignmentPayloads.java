@@ -13,6 +13,7 @@ import io.millrace.replication.state.queue.QueueChangeCodec;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
 import io.millrace.replication.state.row.Slots;
 import io.millrace.replication.state.row.StateRange;
+import io.millrace.replication.state.tier.BlockMessages;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -30,10 +31,16 @@ public final class ReassignmentPayloads {
         for (ImportStep.Row row : step.getRowsList()) {
             var unused = StateRange.of(row.getRange());
         }
-        long batches = step.getLogsList().stream()
-                .flatMap(log -> log.getExtentsList().stream())
-                .mapToLong(ImportStep.Batches::getLength)
-                .sum();
+        long batches = 0;
+        for (ImportStep.Log log : step.getLogsList()) {
+            for (ImportStep.Batches extent : log.getExtentsList()) {
+                if (extent.hasLocation()) {
+                    var unused = BlockMessages.decode(extent.getLocation());
+                } else {
+                    batches += extent.getLength();
+                }
+            }
+        }
         if (batches != command.batchesLength() || step.getMaxRows() <= 0) {
             throw new UnknownEntryException("the import does not match its header");
         }

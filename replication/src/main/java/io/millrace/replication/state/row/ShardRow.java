@@ -5,13 +5,26 @@ import io.millrace.storage.Rows;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Rows of META for the shard's state, version 1: {@code state.time} → T i64; {@code state.next-partition} → handle u32.
+ * Rows of META for the shard's state, version 1: {@code state.time} → T i64; {@code state.next-partition} → handle u32;
+ * {@code state.backup} (formats 3) → number of the backup that took the last snapshot i64.
  */
 public final class ShardRow {
     private static final byte[] TIME = "state.time".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] NEXT_PARTITION = "state.next-partition".getBytes(StandardCharsets.US_ASCII);
 
+    private static final byte[] BACKUP = "state.backup".getBytes(StandardCharsets.US_ASCII);
+
     private ShardRow() {}
+
+    /** Returns the number of the backup that took the last snapshot; -1: there was none. */
+    public static long backup(Rows rows) {
+        byte[] value = rows.get(Family.META, BACKUP);
+        return value == null ? -1 : RowBytes.open("last backup", value, 8).getLong();
+    }
+
+    public static void putBackup(Rows rows, long backup) {
+        rows.put(Family.META, BACKUP, RowBytes.value(8).putLong(backup).array());
+    }
 
     /** Returns T of the last entry; {@link Long#MIN_VALUE}: there is none yet. */
     public static long timeMicros(Rows rows) {

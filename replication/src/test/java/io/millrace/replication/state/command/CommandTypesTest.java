@@ -44,6 +44,7 @@ import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
 import io.millrace.replication.state.queue.RecordFacts;
 import io.millrace.replication.state.reassignment.ReassignmentCommand;
+import io.millrace.replication.state.tier.TieringCommand;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.replication.state.transaction.TransactionCommand;
 import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants;
@@ -164,6 +165,7 @@ class CommandTypesTest {
         return Stream.<Class<?>>of(
                         ShardCommand.class,
                         ReassignmentCommand.class,
+                        TieringCommand.class,
                         TransactionCommand.class,
                         TransactionCommand.OnId.class)
                 .<Class<?>>flatMap(type -> Stream.of(type.getPermittedSubclasses()))

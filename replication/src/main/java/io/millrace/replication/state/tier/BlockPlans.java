@@ -1,0 +1,157 @@
+package io.millrace.replication.state.tier;
+
+import io.millrace.record.BatchHeader;
+import io.millrace.replication.state.EpochStart;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.row.BlockRows;
+import io.millrace.replication.state.row.EpochRow;
+import io.millrace.storage.Rows;
+import io.millrace.storage.index.ExtentRow;
+import io.millrace.storage.index.ExtentRows;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the extents that form blocks. Pure.
+ *
+ * <p>A block expires as a whole, with its last append. So the caller limits the time between its appends,
+ * {@code maxSpanMillis}, to a fraction of the topic's retention.
+ */
+public final class BlockPlans {
+    /** Number of blocks that are merged into one. */
+    static final int MERGED = 16;
+
+    /** Only smaller blocks are merged, so that the result is not too large. */
+    static final int SMALL_BYTES = BlockPlan.MAX_BYTES / MERGED;
+
+    private BlockPlans() {}
+
+    /** Returns the first extents from an offset on that are in no block; null: there are none up to the log end. */
+    public static @Nullable BlockPlan next(Rows rows, Partition partition, long offset, long maxSpanMillis) {
+        long from = BlockRows.nextNotUploaded(rows, partition, offset);
+        if (from >= partition.logEnd()) {
+            return null;
+        }
+        ExtentRow uploaded = BlockRows.locate(rows, partition.handle(), from);
+        long end = uploaded == null ? partition.logEnd() : uploaded.baseOffset();
+        Run run = new Run(EpochRow.all(rows, partition.handle()), maxSpanMillis);
+        ExtentRows.scan(
+                rows,
+                partition.handle(),
+                from,
+                extent -> extent.baseOffset() < end && !extent.isOffloaded() && run.add(extent, 1));
+        return new BlockPlan(partition.id(), run.parts, run.leaderEpoch, 0, false);
+    }
+
+    /**
+     * Returns the merges of a partition's small blocks. Each joins {@value #MERGED} adjacent blocks of one level, which
+     * are all uploaded or all offloaded. So a record is merged only a few times.
+     */
+    public static List<BlockPlan> merges(Rows rows, Partition partition, long maxSpanMillis) {
+        List<ExtentRow> blocks = BlockRows.all(rows, partition);
+        List<BlockPlan> merges = new ArrayList<>();
+        int alike = 0;
+        for (int i = 0; i < blocks.size() && blocks.size() >= MERGED; i++) {
+            ExtentRow block = blocks.get(i);
+            boolean continues = i > 0
+                    && blocks.get(i - 1).location().level() == block.location().level();
+            alike = block.length() >= SMALL_BYTES ? 0 : continues ? alike + 1 : 1;
+            BlockPlan merge = alike < MERGED
+                    ? null
+                    : merge(rows, partition, blocks.subList(i + 1 - MERGED, i + 1), maxSpanMillis);
+            if (merge != null) {
+                merges.add(merge);
+                alike = 0;
+            }
+        }
+        return merges;
+    }
+
+    /** Returns null if the blocks cannot be one block. */
+    private static @Nullable BlockPlan merge(
+            Rows rows, Partition partition, List<ExtentRow> blocks, long maxSpanMillis) {
+        // The rows do not have the time of a block's first append. Half the span leaves room for that of the first one.
+        long span = maxSpanMillis / 2;
+        ExtentRow first = blocks.get(0);
+        if (blocks.get(MERGED - 1).appendedMillis() - first.appendedMillis() > span) {
+            return null;
+        }
+        Run run = new Run(EpochRow.all(rows, partition.handle()), span);
+        long uploaded = blocks.stream()
+                .filter(block -> BlockRows.isUploaded(rows, block))
+                .count();
+        if ((uploaded != 0 && uploaded != MERGED)
+                || !blocks.stream().allMatch(block -> run.add(block, uploaded == 0 ? 1 : block.batches()))) {
+            return null;
+        }
+        List<ExtentRow> extents = extents(
+                rows, partition, first.baseOffset(), blocks.get(MERGED - 1).lastOffset());
+        boolean areAdjacent =
+                extents.stream().allMatch(extent -> blocks.stream().anyMatch(block -> contains(block, extent)));
+        return areAdjacent && extents.size() <= BlockPlan.MAX_EXTENTS
+                ? new BlockPlan(
+                        partition.id(),
+                        extents,
+                        run.leaderEpoch,
+                        first.location().level() + 1,
+                        true)
+                : null;
+    }
+
+    /** Returns the plan that writes a block of {@link BlockRows#all} to another pack, from local bytes if there are any. */
+    public static BlockPlan copy(Rows rows, Partition partition, ExtentRow block) {
+        int leaderEpoch = EpochRow.epochAt(EpochRow.all(rows, partition.handle()), block.baseOffset());
+        return new BlockPlan(
+                partition.id(),
+                extents(rows, partition, block.baseOffset(), block.lastOffset()),
+                leaderEpoch,
+                block.location().level(),
+                true);
+    }
+
+    private static boolean contains(ExtentRow block, ExtentRow extent) {
+        return block.baseOffset() <= extent.baseOffset() && extent.lastOffset() <= block.lastOffset();
+    }
+
+    private static List<ExtentRow> extents(Rows rows, Partition partition, long first, long last) {
+        return ExtentRows.overlapping(
+                rows, partition.handle(), Math.max(first, partition.logStart()), last, BlockPlan.MAX_EXTENTS + 1);
+    }
+
+    /** Extents or blocks that fit into one block. */
+    private static final class Run {
+        private final List<EpochStart> epochs;
+        private final long maxSpanMillis;
+        private final List<ExtentRow> parts = new ArrayList<>();
+        private int leaderEpoch;
+        private long bytes;
+        private long extents;
+
+        Run(List<EpochStart> epochs, long maxSpanMillis) {
+            this.epochs = epochs;
+            this.maxSpanMillis = maxSpanMillis;
+        }
+
+        /** Returns false if the next part does not fit. It consists of at most {@code maxExtents} extents. */
+        boolean add(ExtentRow part, int maxExtents) {
+            int epoch = EpochRow.epochAt(epochs, part.baseOffset());
+            long size = part.length();
+            if (!parts.isEmpty()) {
+                long gap = part.baseOffset() - parts.get(parts.size() - 1).lastOffset() - 1;
+                size += gap > 0 ? BatchHeader.SIZE : 0;
+                if (epoch != leaderEpoch
+                        || gap >= Integer.MAX_VALUE
+                        || bytes + size > BlockPlan.MAX_BYTES
+                        || extents + maxExtents > BlockPlan.MAX_EXTENTS
+                        || part.appendedMillis() - parts.get(0).appendedMillis() > maxSpanMillis) {
+                    return false;
+                }
+            }
+            leaderEpoch = epoch;
+            bytes += size;
+            extents += maxExtents;
+            return parts.add(part);
+        }
+    }
+}
