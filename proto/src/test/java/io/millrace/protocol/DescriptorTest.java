@@ -8,6 +8,7 @@ import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.internal.v1.BlockExtent;
 import io.millrace.internal.v1.ConnectionsRequest;
 import io.millrace.internal.v1.EntryHeader;
@@ -19,6 +20,7 @@ import io.millrace.internal.v1.OnBehalf;
 import io.millrace.internal.v1.QueueCommand;
 import io.millrace.internal.v1.QuotaRow;
 import io.millrace.internal.v1.ReplyConsumer;
+import io.millrace.internal.v1.RestoreRowsCommand;
 import io.millrace.internal.v1.StatusRequest;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CreateNamespaceRequest;
@@ -62,6 +64,8 @@ class DescriptorTest {
                         ClaimRequest.getDescriptor(),
                         VerifyReplicasRequest.getDescriptor(),
                         EntryHeader.getDescriptor(),
+                        RestoreRowsCommand.getDescriptor(),
+                        SnapshotEntry.getDescriptor(),
                         ImportRequest.getDescriptor(),
                         BlockExtent.getDescriptor(),
                         MetadataEntry.getDescriptor(),

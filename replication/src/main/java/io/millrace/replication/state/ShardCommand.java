@@ -1,5 +1,6 @@
 package io.millrace.replication.state;
 
+import io.millrace.internal.v1.RestoreRowsCommand;
 import io.millrace.replication.state.expiry.ProducerExpiry;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueResult;
@@ -455,4 +456,20 @@ public sealed interface ShardCommand<R extends CommandResult> {
     }
 
     record LogFilled() implements CommandResult {}
+
+    /** Writes partitions and groups from the snapshots of a backup. Needs formats 3. */
+    record RestoreRows(RestoreRowsCommand content) implements ShardCommand<RowsRestored> {
+        /**
+         * The number of all restored open transactions. No other transaction has it, so their markers fence no producer
+         * of this cluster that has the same id.
+         */
+        public static final long TRANSACTION_NUMBER = 0;
+
+        @Override
+        public int extraHeaderBytes() {
+            return content.getSerializedSize();
+        }
+    }
+
+    record RowsRestored() implements CommandResult {}
 }

@@ -11,6 +11,7 @@ import io.millrace.replication.state.row.OpenRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.ProducerRow;
+import io.millrace.replication.state.snapshot.RestoringRow;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
@@ -55,6 +56,7 @@ final class PartitionDrop {
         AbortedRows.delete(rows, partition, 0, partition.logEnd());
         CleaningRow.delete(rows, handle);
         BlockRows.deleteAll(rows, partition);
+        RestoringRow.delete(rows, handle);
         QueueRows.deletePartition(rows, handle);
         PartitionRow.delete(rows, partition);
         left--;

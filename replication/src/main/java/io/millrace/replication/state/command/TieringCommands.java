@@ -5,7 +5,10 @@ import static io.millrace.replication.state.command.WireValues.map;
 import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.CommitBlocksCommand;
 import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.ShardCommand.RestoreRows;
+import io.millrace.replication.state.ShardCommand.RowsRestored;
 import io.millrace.replication.state.row.ShardRow;
+import io.millrace.replication.state.snapshot.ShardRestore;
 import io.millrace.replication.state.tier.BlockMessages;
 import io.millrace.replication.state.tier.TieringCommand.CommitBlocks;
 import io.millrace.replication.state.tier.TieringCommand.DropBlocks;
@@ -19,6 +22,14 @@ import java.util.List;
 /** The commands of backups and tiered storage. */
 final class TieringCommands {
     static final List<CommandType<?, ?>> TYPES = List.of(
+            CommandType.of(
+                            RestoreRows.class,
+                            wire -> wire.getRestoreRowsBuilder(),
+                            (c, out) -> out.mergeFrom(c.content()),
+                            in -> new RestoreRows(in.build()),
+                            (c, context) -> ShardRestore.apply(
+                                    c, context.rows(), context.timeMicros(), context.changedPartitions()))
+                    .forwarded(wire -> wire.getRowsRestoredBuilder(), (r, out) -> {}, in -> new RowsRestored()),
             // The state machine opens the view once the entry is applied.
             CommandType.of(
                     TakeSnapshot.class,

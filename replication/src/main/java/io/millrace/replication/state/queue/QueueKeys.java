@@ -20,14 +20,14 @@ import java.util.UUID;
 record QueueKeys(int partition, UUID queue) {
     static final int PREFIX = 4 + 16;
 
-    private static final byte MARK = 'M';
-    private static final byte BITS = 'B';
-    private static final byte GOING_ON = 'X';
-    private static final byte DEAD = 'D';
-    private static final byte LATER = 'T';
-    private static final byte PARKED = 'K';
-    private static final byte ACKS = 'A';
-    private static final byte PENDING = 'P';
+    static final byte MARK = 'M';
+    static final byte BITS = 'B';
+    static final byte GOING_ON = 'X';
+    static final byte DEAD = 'D';
+    static final byte LATER = 'T';
+    static final byte PARKED = 'K';
+    static final byte ACKS = 'A';
+    static final byte PENDING = 'P';
 
     byte[] mark() {
         return prefix(1).put(MARK).array();

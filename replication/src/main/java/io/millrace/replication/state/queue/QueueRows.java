@@ -168,7 +168,7 @@ public final class QueueRows {
                 .toByteArray();
     }
 
-    private static ParkedKey decodeParked(byte[] value) {
+    static ParkedKey decodeParked(byte[] value) {
         try {
             ParkedKeyRow row = ParkedKeyRow.parseFrom(value);
             return new ParkedKey(row.getKey(), row.getReason(), row.getSinceMicros());

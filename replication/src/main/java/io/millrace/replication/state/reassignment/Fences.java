@@ -26,6 +26,7 @@ import io.millrace.replication.state.ShardCommand.PutGroupSettings;
 import io.millrace.replication.state.ShardCommand.PutMembers;
 import io.millrace.replication.state.ShardCommand.ReadBarrier;
 import io.millrace.replication.state.ShardCommand.ReplaceBatches;
+import io.millrace.replication.state.ShardCommand.RestoreRows;
 import io.millrace.replication.state.ShardCommand.RetireGroup;
 import io.millrace.replication.state.ShardCommand.SetOwners;
 import io.millrace.replication.state.ShardCommand.SetPosition;
@@ -40,6 +41,7 @@ import io.millrace.replication.state.row.FencedRow;
 import io.millrace.replication.state.row.GroupRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.ReassignmentRow;
+import io.millrace.replication.state.snapshot.ShardRestore;
 import io.millrace.replication.state.tier.TieringCommand.CommitBlocks;
 import io.millrace.replication.state.tier.TieringCommand.DropBlocks;
 import io.millrace.replication.state.tier.TieringCommand.EvictBlocks;
@@ -115,6 +117,9 @@ public final class Fences {
                     ExpireTransactions.class,
                     (c, fences) ->
                             fences.producers(c.fences()) || c.ids().stream().anyMatch(fences::slot)),
+            rule(
+                    RestoreRows.class, // the partitions of a topic that is being restored do not move
+                    (c, fences) -> ShardRestore.groups(c).stream().anyMatch(fences::groupOrAbsent)),
             exempt(WriteMarkers.class), // skips fenced partitions, and reports that it is incomplete
             exempt(ReadBarrier.class), // the read that follows it is fenced
             exempt(CommitBlocks.class), // these three skip the blocks of fenced partitions
@@ -150,6 +155,11 @@ public final class Fences {
     public boolean group(UUID id) {
         Group group = state.fencedSlots().isEmpty() ? null : GroupRow.get(rows, id);
         return group != null && slot(group.name());
+    }
+
+    /** A group that this shard lacks may have left it. */
+    private boolean groupOrAbsent(UUID id) {
+        return GroupRow.get(rows, id) == null || group(id);
     }
 
     private boolean partition(PartitionId id) {

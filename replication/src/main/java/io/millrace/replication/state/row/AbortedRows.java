@@ -7,6 +7,7 @@ import io.millrace.storage.Rows;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Rows of ABORTED, version 1: {@code partition u32, marker offset i64} → producer id, first offset, last stable offset
@@ -47,6 +48,22 @@ public final class AbortedRows {
             return in.getLong() < to; // later transactions begin at this stable offset or above
         });
         return new AbortedRanges(found);
+    }
+
+    /** Visits a partition's rows by marker offset, each with the last stable offset after its marker. */
+    public static void forEach(Rows rows, Partition partition, ObjLongConsumer<AbortedRanges.Range> visitor) {
+        if (partition.logStart() >= partition.markers().abortedEnd()) {
+            return;
+        }
+        int handle = partition.handle();
+        rows.scan(Family.ABORTED, key(handle, partition.logStart()), key(handle, -1), (key, value) -> {
+            ByteBuffer in = RowBytes.open("aborted transactions", value, SIZE);
+            visitor.accept(
+                    new AbortedRanges.Range(
+                            in.getLong(), in.getLong(), ByteBuffer.wrap(key).getLong(4)),
+                    in.getLong());
+            return true;
+        });
     }
 
     /** Deletes the rows whose markers are in [from, to). */

@@ -103,6 +103,20 @@ public final class OpenRows {
         return page;
     }
 
+    /** Returns the open transactions of a partition, by producer id. */
+    public static List<Keyed> open(Rows rows, int partition) {
+        List<Keyed> open = new ArrayList<>();
+        rows.scan(Family.OPEN, key(partition, BY_PRODUCER, 0), key(partition, BY_PRODUCER, -1), (key, value) -> {
+            Participation state = decode(value);
+            if (state.isOpen()) {
+                open.add(new Keyed(
+                        new ProducerKey(partition, ByteBuffer.wrap(key).getLong(5)), state));
+            }
+            return true;
+        });
+        return open;
+    }
+
     public static void deleteAll(Rows rows, int partition) {
         byte[] from = key(partition, BY_OFFSET, 0);
         byte[] to = key(partition, BY_PRODUCER, -1);

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,16 +74,19 @@ public final class PositionRow {
 
     /** Returns the offsets of all groups on a partition, by group id. */
     public static Map<UUID, Long> offsets(Rows rows, int partition) {
+        Map<UUID, Long> offsets = new LinkedHashMap<>();
+        forEach(rows, partition, (group, position) -> offsets.put(group, position.offset()));
+        return offsets;
+    }
+
+    /** Visits the positions of all groups on a partition, by group id. */
+    public static void forEach(Rows rows, int partition, BiConsumer<UUID, Position> visitor) {
         byte[] prefix =
                 ByteBuffer.allocate(5).put(BY_PARTITION).putInt(partition).array();
-        Map<UUID, Long> offsets = new LinkedHashMap<>();
         rows.scan(Family.POSITIONS, prefix, RowBytes.after(prefix), (key, value) -> {
-            offsets.put(
-                    RowBytes.uuid(ByteBuffer.wrap(key).position(5)),
-                    decode(value).offset());
+            visitor.accept(RowBytes.uuid(ByteBuffer.wrap(key).position(5)), decode(value));
             return true;
         });
-        return offsets;
     }
 
     /** Returns the partitions, by handle, on which a group has a position. */

@@ -100,6 +100,20 @@ public final class TransactionRows {
                 .toList();
     }
 
+    /**
+     * Returns the transactions that have committed, but are not complete. Fenced slots count too: their rows may be
+     * outdated or incomplete, but a decision never changes.
+     */
+    public static List<Transaction.Last> committing(Rows rows) {
+        List<String> ids = new ArrayList<>();
+        rows.scan(Family.COORDINATOR, new byte[] {ACTIVE}, new byte[] {ACTIVE + 1}, (key, value) -> ids.add(id(key)));
+        return ids.stream()
+                .flatMap(id -> Optional.ofNullable(get(rows, id)).stream())
+                .filter(one -> one.state() == Transaction.State.PREPARE_COMMIT)
+                .map(Transaction::last)
+                .toList();
+    }
+
     /** Returns at most {@code limit} ids that follow one, by slot and id; null: from the first on. Skips fenced slots. */
     public static List<Transaction> page(Rows rows, @Nullable String after, int limit) {
         byte[] last = after == null ? new byte[] {BY_ID} : key(BY_ID, after);

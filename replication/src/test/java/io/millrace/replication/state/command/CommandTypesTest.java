@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.ExecuteResponse;
+import io.millrace.internal.v1.RestoreRowsCommand;
 import io.millrace.internal.v1.ShardCommand.CommandCase;
 import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
@@ -126,7 +127,12 @@ class CommandTypesTest {
                             new ProducerEpoch(1, (short) 0),
                             new StorePositions(ID, 0, List.of())),
                     new PositionsStored()),
-            example(new WriteMarkers(1, 3, true, List.of()), new MarkersWritten(true)));
+            example(new WriteMarkers(1, 3, true, List.of()), new MarkersWritten(true)),
+            example(
+                    new ShardCommand.RestoreRows(RestoreRowsCommand.newBuilder()
+                            .addParts(RestoreRowsCommand.Part.newBuilder().setEpochBase(7))
+                            .build()),
+                    new ShardCommand.RowsRestored()));
 
     private record Example<R extends CommandResult>(ShardCommand<R> command, R result) {
         void check(String line) throws IOException {

@@ -17,7 +17,8 @@ class StateRangeTest {
     private static final Pattern FAMILY = Pattern.compile("Family\\.([A-Z]+)\\b");
     private static final Pattern TAG = Pattern.compile("'([A-Za-z])'");
 
-    private static final List<String> OF_THE_SHARD = List.of("META", "FILES", "FRAMES", "PARTITIONS F", "PARTITIONS J");
+    private static final List<String> OF_THE_SHARD =
+            List.of("META", "FILES", "FRAMES", "PARTITIONS F", "PARTITIONS J", "PARTITIONS R");
     private static final List<String> IMPORTED_SEPARATELY = List.of("EXTENTS", "EPOCHS", "PARTITIONS P");
     private static final List<String> DERIVED =
             List.of("PARTITIONS I", "POSITIONS G", "COORDINATOR N", "COORDINATOR W");
