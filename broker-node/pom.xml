@@ -16,6 +16,7 @@
   <modules>
     <module>metadata</module>
     <module>core</module>
+    <module>tiered-storage</module>
     <module>grpc-listener</module>
     <module>server</module>
     <module>kafka-listener</module>

@@ -33,6 +33,22 @@
       <groupId>io.millrace</groupId>
       <artifactId>millrace-cli</artifactId>
     </dependency>
+    <!-- For an object store in S3. -->
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>s3</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>sts</artifactId>
+      <scope>runtime</scope>
+    </dependency>
+    <dependency>
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>url-connection-client</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- BoringSSL: with the JDK's TLS a broker needs many times the processor time. -->
     <dependency>
       <groupId>io.netty</groupId>

@@ -8,6 +8,7 @@ import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import io.millrace.backup.v1.PackIndex;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.internal.v1.BlockExtent;
 import io.millrace.internal.v1.ConnectionsRequest;
@@ -73,6 +74,7 @@ class DescriptorTest {
                         MeasuredLoad.getDescriptor(),
                         ShardBalance.getDescriptor(),
                         QuotaRow.getDescriptor(),
+                        PackIndex.getDescriptor(),
                         QuotaStatus.getDescriptor(),
                         StatusRequest.getDescriptor(),
                         WorkRequest.getDescriptor(),

@@ -1,0 +1,60 @@
+package io.millrace.objects;
+
+import io.millrace.objects.s3.S3Settings;
+import io.millrace.objects.s3.S3Store;
+import io.millrace.objects.store.DirectoryStore;
+import io.millrace.objects.store.ObjectStore;
+import io.millrace.text.Quote;
+import java.nio.file.Path;
+import java.util.Map;
+
+/**
+ * The {@code object-store} settings of a broker. Immutable. The constructor throws {@link IllegalArgumentException} with
+ * a message for the operator.
+ *
+ * @param url {@code s3://bucket/prefix} or a directory; normalized, so that brokers can compare it
+ * @param endpoint empty: AWS
+ * @param credentials one of {@link S3Settings#CREDENTIALS}
+ */
+public record StoreSettings(String url, String endpoint, String region, String credentials) {
+    private static final String S3 = "s3://";
+    private static final String FILE = "file://";
+
+    public StoreSettings {
+        url = normalizedUrl(url);
+        if (url.startsWith(S3)) {
+            S3Settings unused = S3Settings.of(url, endpoint, region, credentials);
+        }
+    }
+
+    /** Returns the URL without a trailing slash, and a directory as an absolute path. */
+    public static String normalizedUrl(String url) {
+        if (url.startsWith(S3)) {
+            return S3Settings.normalizedUrl(url);
+        }
+        String directory = url.startsWith(FILE + "/") ? url.substring(FILE.length()) : url;
+        if (directory.isBlank() || directory.matches("[A-Za-z][A-Za-z0-9+.-]*:/.*")) {
+            throw new IllegalArgumentException(
+                    Quote.of(url) + " is not a valid object store: use s3://bucket/prefix or the path of a directory");
+        }
+        return Path.of(directory).toAbsolutePath().normalize().toString();
+    }
+
+    /**
+     * Returns the store, without sending a request.
+     *
+     * @param environment the variables from which the credentials are read
+     * @throws IllegalArgumentException if a variable that the credentials need is not set
+     */
+    public ObjectStore open(Map<String, String> environment) {
+        if (!url.startsWith(S3)) {
+            return new DirectoryStore(Path.of(url));
+        }
+        try {
+            return S3Store.open(S3Settings.of(url, endpoint, region, credentials), environment);
+        } catch (NoClassDefFoundError e) {
+            throw new IllegalArgumentException(
+                    "Cannot use " + url + ": the AWS SDK is not on the class path. Use a directory instead", e);
+        }
+    }
+}

@@ -1,0 +1,137 @@
+package io.millrace.objects.s3;
+
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
+import software.amazon.awssdk.auth.credentials.ContainerCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.awscore.client.builder.AwsClientBuilder;
+import software.amazon.awssdk.awscore.client.builder.AwsSyncClientBuilder;
+import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
+import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
+import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.profiles.ProfileFile;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.sts.StsClient;
+import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentialsProvider;
+import software.amazon.awssdk.utils.SdkAutoCloseable;
+
+/**
+ * Creates and owns the SDK's clients. The region, the credentials and the profile are always given, so the SDK never
+ * searches for them: its default chains read the user's files and call a metadata address.
+ */
+final class S3Clients implements AutoCloseable {
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+
+    private final S3Settings settings;
+    private final Map<String, String> environment;
+    private final Deque<SdkAutoCloseable> owned = new ArrayDeque<>();
+    private final S3Client s3;
+
+    S3Clients(S3Settings settings, Map<String, String> environment) {
+        this.settings = settings;
+        this.environment = environment;
+        // Many stores other than AWS reject the SDK's default checksums and chunked encoding.
+        s3 = own(configured(S3Client.builder(), settings.endpoint(), credentials())
+                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+                .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+                .serviceConfiguration(options -> options.pathStyleAccessEnabled(settings.endpoint() != null)
+                        .chunkedEncodingEnabled(false))
+                .build());
+    }
+
+    S3Client s3() {
+        return s3;
+    }
+
+    private AwsCredentialsProvider credentials() {
+        return switch (settings.credentials()) {
+            case "web-identity" -> webIdentity();
+            case "container" -> own(ContainerCredentialsProvider.builder().build());
+            case "instance" ->
+                own(InstanceProfileCredentialsProvider.builder()
+                        .profileFile(noProfile())
+                        .build());
+            default -> keys();
+        };
+    }
+
+    private AwsCredentialsProvider keys() {
+        String id = required("AWS_ACCESS_KEY_ID");
+        String secret = required("AWS_SECRET_ACCESS_KEY");
+        String token = environment.getOrDefault("AWS_SESSION_TOKEN", "");
+        return StaticCredentialsProvider.create(
+                token.isBlank()
+                        ? AwsBasicCredentials.create(id, secret)
+                        : AwsSessionCredentials.create(id, secret, token));
+    }
+
+    private AwsCredentialsProvider webIdentity() {
+        String role = required("AWS_ROLE_ARN");
+        Path tokenFile = Path.of(required("AWS_WEB_IDENTITY_TOKEN_FILE"));
+        String endpoint = environment.get("AWS_ENDPOINT_URL_STS");
+        StsClient sts = own(configured(
+                        StsClient.builder(),
+                        endpoint == null ? null : URI.create(endpoint),
+                        AnonymousCredentialsProvider.create())
+                .build());
+        return own(StsWebIdentityTokenFileCredentialsProvider.builder()
+                .stsClient(sts)
+                .roleArn(role)
+                .roleSessionName(environment.getOrDefault("AWS_ROLE_SESSION_NAME", "millrace"))
+                .webIdentityTokenFile(tokenFile)
+                .build());
+    }
+
+    private <B extends AwsClientBuilder<B, ?> & AwsSyncClientBuilder<B, ?>> B configured(
+            B builder, @Nullable URI endpoint, AwsCredentialsProvider credentials) {
+        if (endpoint != null) {
+            builder.endpointOverride(endpoint);
+        }
+        return builder.region(Region.of(settings.region()))
+                .credentialsProvider(credentials)
+                .defaultsMode(DefaultsMode.STANDARD)
+                .httpClientBuilder(UrlConnectionHttpClient.builder()
+                        .connectionTimeout(CONNECT_TIMEOUT)
+                        .socketTimeout(settings.timeout().dividedBy(2)))
+                .overrideConfiguration(options -> options.defaultProfileFile(noProfile())
+                        .apiCallTimeout(settings.timeout())
+                        .retryStrategy(AwsRetryStrategy.doNotRetry()));
+    }
+
+    private static ProfileFile noProfile() {
+        return ProfileFile.aggregator().build();
+    }
+
+    private String required(String variable) {
+        String value = environment.getOrDefault(variable, "");
+        if (value.isBlank()) {
+            throw new IllegalArgumentException("Cannot log in to bucket " + settings.bucket() + ": the environment"
+                    + " variable " + variable + " is not set. Set it, or change object-store.credentials, which is "
+                    + settings.credentials());
+        }
+        return value;
+    }
+
+    private <T extends SdkAutoCloseable> T own(T resource) {
+        owned.push(resource);
+        return resource;
+    }
+
+    @Override
+    public void close() {
+        owned.forEach(SdkAutoCloseable::close);
+    }
+}

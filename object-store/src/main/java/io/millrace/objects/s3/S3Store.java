@@ -1,0 +1,302 @@
+package io.millrace.objects.s3;
+
+import io.millrace.common.Digests;
+import io.millrace.objects.store.Keys;
+import io.millrace.objects.store.ObjectStore;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.objects.store.ObjectStoreException.Kind;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.ExpirationStatus;
+import software.amazon.awssdk.services.s3.model.LifecycleRule;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.S3Exception;
+
+/** Stores objects in a bucket of S3 or of a compatible server. Thread-safe. */
+public final class S3Store implements ObjectStore {
+    private final S3Settings settings;
+    private final S3Clients clients;
+    private final S3Client s3;
+    private final String bucket;
+
+    private S3Store(S3Settings settings, S3Clients clients) {
+        this.settings = settings;
+        this.clients = clients;
+        this.s3 = clients.s3();
+        this.bucket = settings.bucket();
+    }
+
+    /** Sends no request. Throws {@link IllegalArgumentException} if a variable of the credentials is not set. */
+    public static ObjectStore open(S3Settings settings, Map<String, String> environment) {
+        return new S3Store(settings, new S3Clients(settings, environment));
+    }
+
+    @Override
+    public void put(String key, ByteBuffer bytes) {
+        ByteBuffer heap = bytes.hasArray()
+                ? bytes
+                : ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip();
+        // Unlike the newer checksums, every server verifies this one.
+        MessageDigest md5 = Digests.of("MD5");
+        md5.update(heap.duplicate());
+        String checksum = Base64.getEncoder().encodeToString(md5.digest());
+        RequestBody body = RequestBody.fromContentProvider(
+                () -> new ByteArrayInputStream(heap.array(), heap.arrayOffset() + heap.position(), heap.remaining()),
+                heap.remaining(),
+                "application/octet-stream");
+        String path = path(key);
+        call("write", key, () -> s3.putObject(to -> to.bucket(bucket).key(path).contentMD5(checksum), body));
+    }
+
+    @Override
+    public byte[] get(String key, int maxBytes) {
+        String path = path(key);
+        return call(
+                "read",
+                key,
+                () -> s3.getObject(from -> from.bucket(bucket).key(path), (response, body) -> {
+                    if (response.contentLength() > maxBytes) {
+                        throw ObjectStoreException.tooLarge(key, maxBytes);
+                    }
+                    return read(body, response.contentLength().intValue());
+                }));
+    }
+
+    @Override
+    public byte[] get(String key, long position, int length) {
+        String path = path(key);
+        long end = position + length;
+        String range = "bytes=" + position + "-" + (end - 1);
+        return call(
+                "read",
+                key,
+                () -> s3.getObject(from -> from.bucket(bucket).key(path).range(range), (response, body) -> {
+                    String sent = Objects.requireNonNullElse(response.contentRange(), "bytes 0-");
+                    if (!sent.startsWith("bytes " + position + "-") || response.contentLength() > length) {
+                        throw new IOException("the server ignored the range of the request");
+                    }
+                    if (response.contentLength() < length) {
+                        throw ObjectStoreException.truncated(key, end);
+                    }
+                    return read(body, length);
+                }));
+    }
+
+    /** A body that ends before its declared length is a broken connection, not a damaged object. */
+    private static byte[] read(InputStream body, int length) throws IOException {
+        byte[] bytes = new byte[length];
+        if (body.readNBytes(bytes, 0, length) < length) {
+            throw new IOException("the connection was closed before the end of the object");
+        }
+        return bytes;
+    }
+
+    /** Uses a listing, because the response to HEAD does not tell a missing key from a missing bucket. */
+    @Override
+    public OptionalLong head(String key) {
+        String path = path(key);
+        List<Entry> found = new ArrayList<>();
+        list(key, request -> request.prefix(path).maxKeys(1), page -> {
+            page.contents().forEach(object -> found.add(new Entry(object.key(), object.size())));
+            return found.isEmpty();
+        });
+        return found.stream()
+                .filter(entry -> entry.key().equals(path))
+                .mapToLong(Entry::size)
+                .findAny();
+    }
+
+    @Override
+    public List<Entry> page(String folder, String after) {
+        String path = path(folder) + "/";
+        List<Entry> entries = new ArrayList<>();
+        list(
+                folder,
+                request -> request.prefix(path).startAfter(after.isEmpty() ? null : settings.prefix() + after),
+                page -> {
+                    page.contents().stream()
+                            .map(object -> new Entry(relative(object.key()), object.size()))
+                            .filter(entry -> Keys.isValid(entry.key()))
+                            .limit(PAGE_SIZE - entries.size())
+                            .forEach(entries::add);
+                    return entries.size() < PAGE_SIZE;
+                });
+        return entries;
+    }
+
+    @Override
+    public List<String> folders() {
+        List<String> names = new ArrayList<>();
+        list("the folders", request -> request.prefix(settings.prefix()), page -> {
+            page.commonPrefixes().stream()
+                    .map(folder -> relative(folder.prefix()).replace("/", ""))
+                    .filter(Keys::isValid)
+                    .forEach(names::add);
+            return names.size() < PAGE_SIZE;
+        });
+        return names.stream().sorted().limit(PAGE_SIZE).toList();
+    }
+
+    /** Passes on responses until {@code wantsMore} is false. A server may end one early, even without any key. */
+    private void list(
+            String what, Consumer<ListObjectsV2Request.Builder> options, Predicate<ListObjectsV2Response> wantsMore) {
+        ListObjectsV2Request.Builder request =
+                ListObjectsV2Request.builder().bucket(bucket).delimiter("/").applyMutation(options);
+        while (true) {
+            ListObjectsV2Response page = call("list", what, () -> s3.listObjectsV2(request.build()));
+            if (!wantsMore.test(page) || !Objects.equals(page.isTruncated(), true)) {
+                return;
+            }
+            String next = page.nextContinuationToken();
+            if (next == null || next.equals(request.build().continuationToken())) {
+                throw new ObjectStoreException(
+                        Kind.UNAVAILABLE, failure("list", what) + "the server does not continue its listing");
+            }
+            request.continuationToken(next);
+        }
+    }
+
+    @Override
+    public void delete(String key) {
+        String path = path(key);
+        try {
+            call("delete", key, () -> s3.deleteObject(of -> of.bucket(bucket).key(path)));
+        } catch (ObjectStoreException e) {
+            if (e.kind() != Kind.MISSING) {
+                throw e;
+            }
+        }
+    }
+
+    @Override
+    public List<String> warnings() {
+        List<String> warnings = new ArrayList<>();
+        if (isSet(() -> s3.getBucketVersioning(of -> of.bucket(bucket)).status() != null)) {
+            warnings.add("Bucket " + bucket + " has versioning, so it keeps deleted objects, with erased records."
+                    + " Use a bucket without versioning, or let noncurrent versions expire");
+        }
+        if (isSet(() -> s3.getBucketLifecycleConfiguration(of -> of.bucket(bucket)).rules().stream()
+                .anyMatch(this::removesObjects))) {
+            warnings.add("Bucket " + bucket + " has a lifecycle rule that deletes or moves objects of the backup,"
+                    + " which can lose offloaded records. Remove the rule: the cluster deletes unused objects itself");
+        }
+        return warnings;
+    }
+
+    /** A setting that the server lacks, or does not show to these credentials, counts as not set. */
+    private boolean isSet(Supplier<Boolean> request) {
+        return call("read", "the settings", () -> {
+            try {
+                return request.get();
+            } catch (S3Exception e) {
+                return false;
+            }
+        });
+    }
+
+    @SuppressWarnings("deprecation") // Rules of the older form have their prefix outside the filter.
+    private boolean removesObjects(LifecycleRule rule) {
+        String prefix = rule.filter() == null
+                ? rule.prefix()
+                : rule.filter().and() == null
+                        ? rule.filter().prefix()
+                        : rule.filter().and().prefix();
+        boolean applies = prefix == null
+                || prefix.startsWith(settings.prefix())
+                || settings.prefix().startsWith(prefix);
+        boolean expires = rule.expiration() != null
+                && (rule.expiration().days() != null || rule.expiration().date() != null);
+        return rule.status() == ExpirationStatus.ENABLED && applies && (expires || rule.hasTransitions());
+    }
+
+    @Override
+    public void close() {
+        clients.close();
+    }
+
+    @Override
+    public String toString() {
+        return "s3://" + bucket + "/" + settings.prefix()
+                + (settings.endpoint() == null ? "" : " at " + settings.endpoint());
+    }
+
+    private String path(String key) {
+        return settings.prefix() + Keys.checked(key);
+    }
+
+    private String relative(String path) {
+        return path.substring(settings.prefix().length());
+    }
+
+    private <T> T call(String action, String key, Supplier<T> request) {
+        try {
+            return request.get();
+        } catch (S3Exception e) {
+            throw refused(failure(action, key), key, e);
+        } catch (SdkException | UncheckedIOException e) {
+            Throwable cause = e;
+            while (cause.getCause() != null && !(cause instanceof ObjectStoreException)) {
+                cause = cause.getCause();
+            }
+            throw cause instanceof ObjectStoreException own
+                    ? own
+                    : new ObjectStoreException(Kind.UNAVAILABLE, failure(action, key) + cause, e);
+        }
+    }
+
+    private String failure(String action, String key) {
+        return "Cannot " + action + " " + key + " in " + this + ": ";
+    }
+
+    private ObjectStoreException refused(String failure, String key, S3Exception e) {
+        String code = Objects.requireNonNullElse(e.awsErrorDetails().errorCode(), "status " + e.statusCode());
+        Kind kind = Kind.DENIED;
+        String reason;
+        switch (code) {
+            case "NoSuchKey" -> {
+                return ObjectStoreException.missing(key);
+            }
+            case "InvalidRange" -> {
+                return ObjectStoreException.damaged(key, "it ends before the requested bytes");
+            }
+            case "NoSuchBucket" -> {
+                kind = Kind.NO_STORE;
+                reason = "the bucket does not exist. Create it, or correct object-store.url";
+            }
+            case "PermanentRedirect", "AuthorizationHeaderMalformed" -> {
+                kind = Kind.NO_STORE;
+                reason = "the bucket is not in region " + settings.region() + ". Correct object-store.region";
+            }
+            case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken" ->
+                reason = "the credentials are wrong or have expired (" + code + "). Check those that"
+                        + " object-store.credentials selects: " + settings.credentials();
+            case "RequestTimeTooSkewed" -> reason = "the clocks of the broker and the store differ. Synchronize them";
+            case "AccessDenied" ->
+                reason = "access is denied. The credentials need s3:GetObject, s3:PutObject, s3:DeleteObject and"
+                        + " s3:ListBucket";
+            default -> {
+                kind = e.statusCode() == 401 || e.statusCode() == 403 ? Kind.DENIED : Kind.UNAVAILABLE;
+                reason = "the server answered " + code + " ("
+                        + Objects.requireNonNullElse(e.awsErrorDetails().errorMessage(), "no message") + ")";
+            }
+        }
+        return new ObjectStoreException(kind, failure + reason, e);
+    }
+}
