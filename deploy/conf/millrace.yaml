@@ -104,6 +104,27 @@ data-directory: /var/lib/millrace
 # Interval between the starts of two scrub passes. If a pass takes longer, the next one starts immediately.
 #storage.scrub-interval: 1d
 
+# Where the cluster stores backups and offloads old records: s3://bucket/prefix, or an existing directory that
+# all brokers share. Use the same value on all brokers. Empty means no backups.
+#object-store.url:
+
+# URL of an S3-compatible server, which is addressed in path style. Empty means Amazon S3.
+#object-store.endpoint:
+
+# Region of the S3 bucket.
+#object-store.region: us-east-1
+
+# Source of the S3 credentials. keys reads AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from the environment.
+# web-identity uses the token file of a Kubernetes service account. container and instance query the metadata
+# service of ECS and of EC2.
+#object-store.authentication: keys
+
+# Time between two backups. A disaster loses the changes of this time, plus the duration of a backup.
+#backup.interval: 1m
+
+# How far back a restore can go. Deleted records stay in the object store for this time.
+#backup.retention: 7d
+
 # Maximum size of a batch or message, except for AMQP. It is also the upper limit of the topic setting
 # max.batch.bytes.
 #limits.max-batch-bytes: 16MiB

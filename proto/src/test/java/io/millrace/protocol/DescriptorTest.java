@@ -10,6 +10,8 @@ import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
 import io.millrace.backup.v1.PackIndex;
 import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.internal.v1.BackupRow;
+import io.millrace.internal.v1.BackupStatus;
 import io.millrace.internal.v1.BlockExtent;
 import io.millrace.internal.v1.ConnectionsRequest;
 import io.millrace.internal.v1.EntryHeader;
@@ -73,6 +75,8 @@ class DescriptorTest {
                         LayoutCommand.getDescriptor(),
                         MeasuredLoad.getDescriptor(),
                         ShardBalance.getDescriptor(),
+                        BackupRow.getDescriptor(),
+                        BackupStatus.getDescriptor(),
                         QuotaRow.getDescriptor(),
                         PackIndex.getDescriptor(),
                         QuotaStatus.getDescriptor(),

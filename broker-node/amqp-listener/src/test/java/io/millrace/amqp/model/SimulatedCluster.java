@@ -4,6 +4,7 @@ import static io.millrace.amqp.model.Simulation.MILLIS;
 
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.cluster.LeaderTable;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -70,7 +71,8 @@ final class SimulatedCluster {
                 AccessImage.EMPTY,
                 NamespaceSet.ONLY_DEFAULT,
                 Layout.INITIAL,
-                QuotaSet.EMPTY);
+                QuotaSet.EMPTY,
+                BackupState.NONE);
     }
 
     ClusterImage image() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -274,7 +275,8 @@ final class FetchSessionTest {
                 AccessImage.EMPTY,
                 NamespaceSet.ONLY_DEFAULT,
                 Layout.INITIAL,
-                QuotaSet.EMPTY);
+                QuotaSet.EMPTY,
+                BackupState.NONE);
     }
 
     private static long deadline() {

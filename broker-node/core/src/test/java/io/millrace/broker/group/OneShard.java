@@ -4,6 +4,7 @@ import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.KeyRange;
@@ -140,7 +141,8 @@ final class OneShard implements AutoCloseable {
                 formed.access(),
                 formed.namespaces(),
                 formed.layout(),
-                QuotaSet.EMPTY);
+                QuotaSet.EMPTY,
+                BackupState.NONE);
     }
 
     @Override

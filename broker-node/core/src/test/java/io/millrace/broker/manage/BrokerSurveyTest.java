@@ -3,6 +3,7 @@ package io.millrace.broker.manage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.quota.QuotaSet;
@@ -41,6 +42,7 @@ class BrokerSurveyTest {
                 empty.access(),
                 empty.namespaces(),
                 empty.layout(),
-                QuotaSet.EMPTY);
+                QuotaSet.EMPTY,
+                BackupState.NONE);
     }
 }

@@ -7,6 +7,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -183,7 +184,8 @@ final class QueueRig implements AutoCloseable {
                 AccessImage.EMPTY,
                 NamespaceSet.ONLY_DEFAULT,
                 Layout.INITIAL,
-                QuotaSet.EMPTY);
+                QuotaSet.EMPTY,
+                BackupState.NONE);
     }
 
     private long nanos() {

@@ -180,7 +180,10 @@ public record KafkaCore(
     }
 
     TopicSettings settings() {
-        return new TopicSettings(core.topics().configs(), image().replication() / 2 + 1);
+        return new TopicSettings(
+                core.topics().configs(),
+                image().replication() / 2 + 1,
+                image().backups().current() != 0);
     }
 
     static Uuid id(Topic topic) {

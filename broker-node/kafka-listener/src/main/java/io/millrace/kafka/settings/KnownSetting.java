@@ -50,6 +50,11 @@ record KnownSetting(
     /** By name. */
     static final SortedMap<String, KnownSetting> ALL = Collections.unmodifiableSortedMap(TABLE);
 
+    private static final SortedMap<String, KnownSetting> TIERED_TABLE = new TreeMap<>();
+
+    /** The same for a cluster with an object store. */
+    static final SortedMap<String, KnownSetting> WITH_TIERS = Collections.unmodifiableSortedMap(TIERED_TABLE);
+
     static {
         mapped(TopicSetting.CLEANUP_POLICY, LIST, someOf("compact", "delete"), "log.cleanup.policy");
         mapped(TopicSetting.DELETE_RETENTION, LONG, from(0), "log.cleaner.delete.retention.ms");
@@ -62,7 +67,7 @@ record KnownSetting(
 
         Check gzipLevel = value -> value.equals("-1") ? null : between(1, 9).problem(value);
         Check codec = oneOf("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer");
-        Check noTiers = value -> value.equals("true") ? "Millrace has no tiered storage" : null;
+        Check noTiers = value -> value.equals("true") ? "The cluster has no object store (object-store.url)" : null;
         stored("compression.gzip.level", INT, gzipLevel, "-1", "compression.gzip.level");
         stored("compression.lz4.level", INT, between(1, 17), "9", "compression.lz4.level");
         stored("compression.type", STRING, codec, "producer", "compression.type");
@@ -88,6 +93,11 @@ record KnownSetting(
         stored("segment.jitter.ms", LONG, from(0), "0", null);
         stored("segment.ms", LONG, from(1), "604800000", null);
         stored("unclean.leader.election.enable", BOOLEAN, ANY, "false", "unclean.leader.election.enable");
+
+        TIERED_TABLE.putAll(TABLE);
+        tiered("local.retention.bytes", from(-2), null, TopicSetting.LOCAL_RETENTION_BYTES);
+        tiered("local.retention.ms", from(-2), null, TopicSetting.LOCAL_RETENTION_MILLIS);
+        tiered("remote.storage.enable", ANY, "false", null);
     }
 
     /** Checks a value of the right type. */
@@ -104,6 +114,11 @@ record KnownSetting(
 
     private static void stored(String name, SettingType type, Check check, String standard, @Nullable String brokers) {
         TABLE.put(name, new KnownSetting(name, type, check, standard, null, brokers));
+    }
+
+    private static void tiered(String name, Check check, @Nullable String standard, @Nullable TopicSetting ours) {
+        KnownSetting stored = Objects.requireNonNull(TABLE.get(name));
+        TIERED_TABLE.put(name, new KnownSetting(name, stored.type, check, standard, ours, stored.brokers));
     }
 
     private static Check from(long min) {
@@ -176,16 +191,24 @@ record KnownSetting(
         long number = Long.parseLong(value);
         long max = ours.max(maxBatchBytes);
         // A retention above the maximum becomes unlimited, so that no record is deleted earlier than requested.
-        boolean isRetention = ours == TopicSetting.RETENTION_MILLIS || ours == TopicSetting.RETENTION_BYTES;
+        boolean isRetention =
+                ours == TopicSetting.RETENTION_MILLIS || ours == TopicSetting.RETENTION_BYTES || isLocalRetention();
         return isRetention && (number < 0 || number > max)
                 ? TopicSetting.UNLIMITED
                 : Long.toString(Math.max(ours.min(), Math.min(max, number)));
+    }
+
+    private boolean isLocalRetention() {
+        return ours == TopicSetting.LOCAL_RETENTION_MILLIS || ours == TopicSetting.LOCAL_RETENTION_BYTES;
     }
 
     /** Returns a value of the equivalent in Millrace as Kafka writes it. */
     String fromOurs(String value) {
         if (ours == TopicSetting.CLEANUP_POLICY && value.equals(CleanupConfig.NONE)) {
             return "";
+        }
+        if (isLocalRetention() && value.equals(TopicSetting.UNLIMITED)) {
+            return "-2"; // as long as the retention of the topic
         }
         return ours == TopicSetting.MAX_COMPACTION_LAG && value.equals(Long.toString(ours.max(0))) ? NO_LIMIT : value;
     }

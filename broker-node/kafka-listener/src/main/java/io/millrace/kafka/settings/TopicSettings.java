@@ -25,8 +25,13 @@ import org.jspecify.annotations.Nullable;
  * its equivalent, which gets the nearest value that it can have. Every value thus reads back as it was set.
  *
  * @param majority of the replicas of a topic
+ * @param hasObjectStore without one, the settings of tiered storage are only stored
  */
-public record TopicSettings(TopicConfigs configs, int majority) {
+public record TopicSettings(TopicConfigs configs, int majority, boolean hasObjectStore) {
+    private SortedMap<String, KnownSetting> table() {
+        return hasObjectStore ? KnownSetting.WITH_TIERS : KnownSetting.ALL;
+    }
+
     /**
      * Translates requested settings.
      *
@@ -39,7 +44,7 @@ public record TopicSettings(TopicConfigs configs, int majority) {
         Map<String, String> foreign = new HashMap<>();
         Set<String> foreignReset = new HashSet<>();
         settings.forEach((name, text) -> {
-            KnownSetting known = KnownSetting.ALL.get(name);
+            KnownSetting known = table().get(name);
             TopicSetting ours = known == null ? TopicSetting.of(name) : known.ours();
             if (known != null) {
                 foreignReset.add(name);
@@ -76,7 +81,7 @@ public record TopicSettings(TopicConfigs configs, int majority) {
             TopicConfig effective, Map<String, String> set, Map<String, String> foreign) {
         SortedMap<String, Shown> shown = new TreeMap<>();
         TopicConfig defaults = configs.defaults();
-        List<KnownSetting> all = new ArrayList<>(KnownSetting.ALL.values());
+        List<KnownSetting> all = new ArrayList<>(table().values());
         for (TopicSetting own : TopicSetting.values()) {
             if (own.kafkaName() == null) {
                 all.add(new KnownSetting(own.key(), SettingType.STRING, value -> null, null, own, own.key()));
@@ -130,7 +135,7 @@ public record TopicSettings(TopicConfigs configs, int majority) {
     public SortedMap<String, Shown> defaults() {
         SortedMap<String, Shown> defaults = new TreeMap<>();
         shown(configs.defaults(), Map.of(), Map.of()).forEach((name, one) -> {
-            KnownSetting known = KnownSetting.ALL.get(name);
+            KnownSetting known = table().get(name);
             String brokers = name.equals(TopicSetting.RETENTION_MILLIS.kafkaName())
                     ? "log.retention.ms"
                     : known == null ? null : known.brokers();

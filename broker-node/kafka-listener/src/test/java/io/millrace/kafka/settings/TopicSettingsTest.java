@@ -27,7 +27,7 @@ class TopicSettingsTest {
     private static final int MAX_BATCH_BYTES = 16 << 20;
 
     private final TopicConfigs configs = new TopicConfigs(MAX_BATCH_BYTES, Retention.FOREVER);
-    private final TopicSettings settings = new TopicSettings(configs, 2);
+    private final TopicSettings settings = new TopicSettings(configs, 2, false);
 
     private static Topic topic(Map<String, String> set, Map<String, String> foreign) {
         return new Topic(
@@ -52,6 +52,25 @@ class TopicSettingsTest {
 
     private Shown shown(Topic topic, String name) {
         return Objects.requireNonNull(settings.shown(topic).get(name));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "local.retention.ms, 5000, local.retention.millis, 5000",
+        "local.retention.ms, -2, local.retention.millis, -1",
+        "local.retention.ms, -1, local.retention.millis, -1",
+        "local.retention.bytes, 0, local.retention.bytes, 0",
+        "remote.storage.enable, true, backup, on"
+    })
+    void localRetentionIsInForceOnlyWithAnObjectStore(String name, String value, String ours, String inForce) {
+        TopicSettings tiered = new TopicSettings(configs, 2, true);
+        TopicChanges.Settings wanted = tiered.wanted(Map.of(name, value));
+        Topic topic = topic(wanted.set(), wanted.foreign());
+
+        assertThat(configs.of(topic).asMap()).containsEntry(ours, inForce);
+        assertThat(Objects.requireNonNull(tiered.shown(topic).get(name)).value())
+                .isEqualTo(value);
+        assertThat(topicWith("local.retention.ms", "5000").config()).isEmpty();
     }
 
     @ParameterizedTest

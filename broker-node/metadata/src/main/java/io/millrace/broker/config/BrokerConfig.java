@@ -25,6 +25,7 @@ public record BrokerConfig(
         Peers peers,
         Copies copies,
         Storage storage,
+        BackupConfig backup,
         Limits limits,
         Defaults defaults,
         Kafka kafka,

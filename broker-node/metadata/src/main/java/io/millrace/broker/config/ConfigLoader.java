@@ -188,6 +188,7 @@ public final class ConfigLoader {
                         value(Settings.REWRITE_RATE),
                         value(Settings.SCRUB_RATE),
                         value(Settings.SCRUB_INTERVAL)),
+                backup(),
                 new BrokerConfig.Limits(
                         Math.toIntExact(value(Settings.MAX_BATCH_BYTES)),
                         Math.toIntExact(valueOrComputed(Settings.AMQP_MAX_MESSAGE_BYTES, automaticAmqpBodyBytes())),
@@ -294,6 +295,19 @@ public final class ConfigLoader {
                 value(Settings.AMQP_CONSUMER_TIMEOUT),
                 value(Settings.AMQP_KEEP_DONE_TIME),
                 value(Settings.AMQP_KEEP_DONE_BYTES));
+    }
+
+    private BackupConfig backup() {
+        String url = value(Settings.OBJECT_STORE_URL);
+        return new BackupConfig(
+                url.isEmpty() || url.contains("://")
+                        ? url
+                        : absolute(url).normalize().toString(),
+                value(Settings.OBJECT_STORE_ENDPOINT),
+                value(Settings.OBJECT_STORE_REGION),
+                value(Settings.OBJECT_STORE_AUTHENTICATION),
+                value(Settings.BACKUP_INTERVAL),
+                value(Settings.BACKUP_RETENTION));
     }
 
     private BrokerConfig.Oidc oidc() {

@@ -39,6 +39,7 @@ public enum Security {
                 config.peers(),
                 config.copies(),
                 config.storage(),
+                config.backup(),
                 config.limits(),
                 config.defaults(),
                 config.kafka(),

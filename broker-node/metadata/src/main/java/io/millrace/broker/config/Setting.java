@@ -80,10 +80,11 @@ public final class Setting<T extends Comparable<? super T>> {
         return oneOf(key, "enum", List.of(type.getEnumConstants()), defaultText, meaning);
     }
 
-    /** The choices are printed in lower case, and parsed in any case. */
+    /** The choices are printed in lower case with hyphens, and parsed in any case. */
     private static <T extends Comparable<? super T>> Setting<T> oneOf(
             String key, String form, List<T> choices, String defaultText, String meaning) {
-        Function<T, String> printer = value -> value.toString().toLowerCase(Locale.ROOT);
+        Function<T, String> printer =
+                value -> value.toString().toLowerCase(Locale.ROOT).replace('_', '-');
         Function<String, T> parser = text -> choices.stream()
                 .filter(choice -> printer.apply(choice).equals(text.strip().toLowerCase(Locale.ROOT)))
                 .findFirst()

@@ -484,6 +484,36 @@ public final class Settings {
             1024 * 1024 * GIB,
             "64MiB",
             "Size of a new AMQP queue above which its oldest completed messages are deleted.");
+    public static final Setting<String> OBJECT_STORE_URL = Setting.text(
+            "object-store.url",
+            "",
+            "Where the cluster stores backups and offloads old records: s3://bucket/prefix, or an existing directory"
+                    + " that all brokers share. Use the same value on all brokers. Empty means no backups.");
+    public static final Setting<String> OBJECT_STORE_ENDPOINT = Setting.text(
+            "object-store.endpoint",
+            "",
+            "URL of an S3-compatible server, which is addressed in path style. Empty means Amazon S3.");
+    public static final Setting<String> OBJECT_STORE_REGION =
+            Setting.text("object-store.region", "us-east-1", "Region of the S3 bucket.");
+    public static final Setting<StoreCredentials> OBJECT_STORE_AUTHENTICATION = Setting.choice(
+            "object-store.authentication",
+            StoreCredentials.class,
+            "keys",
+            "Source of the S3 credentials. keys reads AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from the environment."
+                    + " web-identity uses the token file of a Kubernetes service account. container and instance query"
+                    + " the metadata service of ECS and of EC2.");
+    public static final Setting<Duration> BACKUP_INTERVAL = Setting.duration(
+            "backup.interval",
+            Duration.ofMillis(100),
+            Duration.ofDays(1),
+            "1m",
+            "Time between two backups. A disaster loses the changes of this time, plus the duration of a backup.");
+    public static final Setting<Duration> BACKUP_RETENTION = Setting.duration(
+            "backup.retention",
+            Duration.ofSeconds(1),
+            Duration.ofDays(3_650),
+            "7d",
+            "How far back a restore can go. Deleted records stay in the object store for this time.");
     public static final Setting<Duration> STOP_GRACE = Setting.duration(
             "stop.grace",
             Duration.ZERO,
@@ -519,6 +549,12 @@ public final class Settings {
             REWRITE_RATE,
             SCRUB_RATE,
             SCRUB_INTERVAL,
+            OBJECT_STORE_URL,
+            OBJECT_STORE_ENDPOINT,
+            OBJECT_STORE_REGION,
+            OBJECT_STORE_AUTHENTICATION,
+            BACKUP_INTERVAL,
+            BACKUP_RETENTION,
             MAX_BATCH_BYTES,
             MAX_RESPONSE_BYTES,
             BYTES_IN_FLIGHT,
@@ -580,6 +616,14 @@ public final class Settings {
     public enum DefaultPlacement {
         RANGES,
         MODULO
+    }
+
+    /** The values of {@code object-store.authentication}. */
+    public enum StoreCredentials {
+        KEYS,
+        WEB_IDENTITY,
+        CONTAINER,
+        INSTANCE
     }
 
     private Settings() {}

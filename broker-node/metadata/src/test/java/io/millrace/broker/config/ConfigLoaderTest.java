@@ -33,6 +33,13 @@ final class ConfigLoaderTest {
                         new BrokerConfig.Peers(List.of(), "127.0.0.1", "", 7072, 7073, 7074),
                         new BrokerConfig.Copies(200_000, 2L << 30, 64L << 20, Duration.ofMinutes(5), 80),
                         new BrokerConfig.Storage(2, 256L << 20, 1L << 30, 32L << 20, 8L << 20, Duration.ofDays(1)),
+                        new BackupConfig(
+                                "",
+                                "",
+                                "us-east-1",
+                                Settings.StoreCredentials.KEYS,
+                                Duration.ofMinutes(1),
+                                Duration.ofDays(7)),
                         new BrokerConfig.Limits(
                                 16 << 20,
                                 64 << 20,

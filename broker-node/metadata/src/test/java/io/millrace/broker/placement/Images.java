@@ -1,6 +1,7 @@
 package io.millrace.broker.placement;
 
 import io.millrace.broker.access.AccessImage;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -43,7 +44,8 @@ final class Images {
                 AccessImage.EMPTY,
                 NamespaceSet.ONLY_DEFAULT,
                 Layout.INITIAL,
-                QuotaSet.EMPTY);
+                QuotaSet.EMPTY,
+                BackupState.NONE);
     }
 
     static ClusterImage placed(ClusterImage image, Map<Integer, List<Integer>> changed) {

@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.image;
 
 import io.millrace.broker.access.AccessImage;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.layout.Layout;
@@ -46,7 +47,8 @@ public record ClusterImage(
         AccessImage access,
         NamespaceSet namespaces,
         Layout layout,
-        QuotaSet quotas) {
+        QuotaSet quotas,
+        BackupState backups) {
     public static final int SLOTS = Slots.COUNT;
 
     public static final ClusterImage EMPTY = new ClusterImage(
@@ -61,7 +63,8 @@ public record ClusterImage(
             AccessImage.EMPTY,
             NamespaceSet.ONLY_DEFAULT,
             Layout.INITIAL,
-            QuotaSet.EMPTY);
+            QuotaSet.EMPTY,
+            BackupState.NONE);
 
     /** The outcome of a change. */
     public sealed interface Outcome {
@@ -311,6 +314,7 @@ public record ClusterImage(
         private NamespaceSet namespaces = ClusterImage.this.namespaces;
         private Layout layout = ClusterImage.this.layout;
         private QuotaSet quotas = ClusterImage.this.quotas;
+        private BackupState backups = ClusterImage.this.backups;
 
         Builder clusterId(UUID value) {
             clusterId = value;
@@ -372,6 +376,11 @@ public record ClusterImage(
             return this;
         }
 
+        public Builder backups(BackupState value) {
+            backups = value;
+            return this;
+        }
+
         public ClusterImage build() {
             return new ClusterImage(
                     clusterId,
@@ -385,7 +394,8 @@ public record ClusterImage(
                     access,
                     namespaces,
                     layout,
-                    quotas);
+                    quotas,
+                    backups);
         }
     }
 }

@@ -21,12 +21,34 @@ import java.util.stream.Stream;
  * @param retention how long records are kept: {@link TopicRetention}
  */
 public record TopicConfig(
-        int maxBatchBytes, Timestamps timestamps, long idWindowMillis, CleanupConfig cleanup, Retention retention) {
+        int maxBatchBytes,
+        Timestamps timestamps,
+        long idWindowMillis,
+        CleanupConfig cleanup,
+        Retention retention,
+        Tiering tiering) {
     /** The name of the limit in the fault for a batch that is too large. */
     public static final String MAX_BATCH_BYTES = TopicSetting.MAX_BATCH_BYTES.key();
 
     /** Longer than every key. */
     private static final int MAX_SHOWN_KEY = 100;
+
+    /**
+     * What the object store has of a topic.
+     *
+     * @param isBackedUp whether new records are uploaded
+     * @param localMillis age at which records are offloaded; {@link Retention#UNLIMITED}: none
+     * @param localBytes size of a partition above which records are offloaded; {@link Retention#UNLIMITED}: none
+     */
+    public record Tiering(boolean isBackedUp, long localMillis, long localBytes) {
+        /** Returns the effective values of a topic with these stored settings. */
+        public static Tiering effective(Map<String, String> set) {
+            return new Tiering(
+                    TopicSetting.BACKUP.text(set).equals("on"),
+                    TopicRetention.limit(TopicSetting.LOCAL_RETENTION_MILLIS, set, Retention.UNLIMITED),
+                    TopicRetention.limit(TopicSetting.LOCAL_RETENTION_BYTES, set, Retention.UNLIMITED));
+        }
+    }
 
     /** The clock that sets a record's timestamp. */
     public enum Timestamps {
@@ -66,7 +88,8 @@ public record TopicConfig(
                 timestamps(set),
                 TopicSetting.ID_WINDOW.number(set),
                 CleanupConfig.effective(set),
-                TopicRetention.effective(set, retention));
+                TopicRetention.effective(set, retention),
+                Tiering.effective(set));
     }
 
     /** Returns the effective clock of timestamps where {@code set} was set. */
@@ -79,6 +102,9 @@ public record TopicConfig(
     /** Returns the effective value of a setting, as text. */
     public String value(TopicSetting setting) {
         return switch (setting) {
+            case BACKUP -> tiering.isBackedUp() ? "on" : "off";
+            case LOCAL_RETENTION_BYTES -> TopicRetention.text(tiering.localBytes());
+            case LOCAL_RETENTION_MILLIS -> TopicRetention.text(tiering.localMillis());
             case CLEANUP_POLICY -> cleanup.policy();
             case DELETE_RETENTION -> Long.toString(cleanup.rules().deleteRetentionMillis());
             case MAX_BATCH_BYTES -> Integer.toString(maxBatchBytes);

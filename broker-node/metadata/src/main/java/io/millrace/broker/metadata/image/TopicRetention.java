@@ -31,7 +31,7 @@ public final class TopicRetention {
                 limit(TopicSetting.UNCONSUMED_BYTES, set, defaults.unconsumedBytes()));
     }
 
-    private static long limit(TopicSetting setting, Map<String, String> set, long standard) {
+    static long limit(TopicSetting setting, Map<String, String> set, long standard) {
         String text = set.get(setting.key());
         return text == null
                 ? standard

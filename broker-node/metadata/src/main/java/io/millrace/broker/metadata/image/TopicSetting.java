@@ -18,6 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("ImmutableEnumChecker") // all forms are immutable records
 public enum TopicSetting {
+    BACKUP(
+            "backup",
+            null,
+            new Choice(List.of("on", "off"), UnaryOperator.identity()),
+            "on",
+            "Whether new records are uploaded to the broker's `object-store.url`. With `off` they stay on the local"
+                    + " disks, and the topic is restored empty. Requires formats 3."),
     CLEANUP_POLICY(
             "cleanup.policy",
             "cleanup.policy",
@@ -33,6 +40,19 @@ public enum TopicSetting {
             Quantity.millis(0, days(3_650)),
             "86400000",
             "Minimum time for which compaction keeps a tombstone."),
+    LOCAL_RETENTION_BYTES(
+            "local.retention.bytes",
+            "local.retention.bytes",
+            Quantity.bytes(0, 1L << 50).or(TopicSetting.UNLIMITED, "unlimited"),
+            TopicSetting.UNLIMITED,
+            "Size above which the oldest records of a partition are offloaded to the object store. Requires formats 3."),
+    LOCAL_RETENTION_MILLIS(
+            "local.retention.millis",
+            "local.retention.ms",
+            Quantity.millis(0, days(36_500)).or(TopicSetting.UNLIMITED, "unlimited"),
+            TopicSetting.UNLIMITED,
+            "Age, measured from the append, at which records are offloaded to the object store. Without a limit they"
+                    + " are offloaded when a disk is 85 % full. Requires formats 3."),
     MAX_BATCH_BYTES(
             "max.batch.bytes",
             "max.message.bytes",
@@ -150,6 +170,13 @@ public enum TopicSetting {
     /** Returns the name in Kafka; null: Kafka has no such setting. */
     public @Nullable String kafkaName() {
         return kafkaName;
+    }
+
+    /** Returns the format version that a cluster needs to store this setting. */
+    public int formats() {
+        return this == BACKUP || this == LOCAL_RETENTION_BYTES || this == LOCAL_RETENTION_MILLIS
+                ? Formats.THIRD
+                : Formats.FIRST;
     }
 
     /** Returns null if the default is a setting of the broker. */

@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.replica;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,10 @@ final class CommandQueue {
     private final Queue<Waiting> waiting = new ArrayBlockingQueue<>(MAX_WAITING);
     private final AtomicBoolean isWriting = new AtomicBoolean();
 
+    /** The barrier that is not in the queue yet. */
+    @GuardedBy("this")
+    private @Nullable Barrier barrier;
+
     /** Writes an entry, which is a command or a list of commands. */
     interface Log {
         /**
@@ -53,6 +59,8 @@ final class CommandQueue {
     record Result(MetadataChange change, @Nullable Fault refusal) {}
 
     private record Waiting(MetadataEntry command, CompletableFuture<MetadataChange> change) {}
+
+    private record Barrier(Waiting waiting, BooleanSupplier isDue) {}
 
     CommandQueue(Log log, Executor executor) {
 
@@ -86,8 +94,41 @@ final class CommandQueue {
         return changes;
     }
 
-    private CompletableFuture<MetadataChange> enqueue(MetadataEntry command) {
-        Waiting added = new Waiting(command, new CompletableFuture<>());
+    /**
+     * Adds a snapshot's command at an instant: behind all commands that arrive before it, and ahead of all others. The
+     * next command after the instant adds it, or else {@link #releaseBarrier}, so a late timer does not change the order.
+     * It replaces a barrier that is still waiting.
+     *
+     * @param isDue whether the instant has passed
+     */
+    synchronized CompletableFuture<MetadataChange> addAt(MetadataEntry command, BooleanSupplier isDue) {
+        if (barrier != null) {
+            barrier.waiting().change().cancel(false);
+        }
+        barrier = new Barrier(new Waiting(command, new CompletableFuture<>()), isDue);
+        return barrier.waiting().change();
+    }
+
+    /** Writes the command of {@link #addAt}, if its instant has passed. */
+    void releaseBarrier() {
+        offerBarrierIfDue();
+        wake();
+    }
+
+    private synchronized void offerBarrierIfDue() {
+        Barrier due = barrier;
+        if (due != null && due.isDue().getAsBoolean()) {
+            barrier = null;
+            var unused = offer(due.waiting());
+        }
+    }
+
+    private synchronized CompletableFuture<MetadataChange> enqueue(MetadataEntry command) {
+        offerBarrierIfDue();
+        return offer(new Waiting(command, new CompletableFuture<>()));
+    }
+
+    private CompletableFuture<MetadataChange> offer(Waiting added) {
         if (!waiting.offer(added)) {
             added.change()
                     .completeExceptionally(Faults.failed(
@@ -152,7 +193,8 @@ final class CommandQueue {
             if (!next.change().isDone()) {
                 some.add(next);
             }
-            next = waiting.peek();
+            // The image at the end of the entry is the snapshot.
+            next = next.command().getBackup().hasTakeSnapshot() ? null : waiting.peek();
         }
         return some;
     }

@@ -1,6 +1,8 @@
 package io.millrace.broker.metadata.replica;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.backup.codec.BackupCodec;
 import io.millrace.broker.metadata.image.AccessChanges;
 import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -20,7 +22,9 @@ import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
 import io.millrace.internal.v1.AlterTopic;
+import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.BindingRow;
 import io.millrace.internal.v1.LayoutCommand;
 import io.millrace.internal.v1.MetadataEntry;
@@ -80,7 +84,7 @@ final class EntryDecision {
     }
 
     /** Returns the commands of an entry, which is one command or a list of them. */
-    private static List<MetadataEntry> commands(MetadataEntry entry) {
+    static List<MetadataEntry> commands(MetadataEntry entry) {
         return entry.getList().getCommandsCount() == 0
                 ? List.of(entry)
                 : entry.getList().getCommandsList();
@@ -256,6 +260,7 @@ final class EntryDecision {
             case LAYOUT -> changeLayout(image, entry.getLayout());
             case CHANGE_QUOTAS ->
                 image.changeQuotas(QuotaCodec.changes(entry.getChangeQuotas().getChangesList()));
+            case BACKUP -> changeBackups(image, entry.getBackup());
             case LIST -> throw new IllegalArgumentException("command lists cannot be nested");
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };
@@ -270,6 +275,19 @@ final class EntryDecision {
                         Set.copyOf(command.getResetList()),
                         command.getSetForeignMap(),
                         Set.copyOf(command.getResetForeignList())));
+    }
+
+    private static Outcome changeBackups(ClusterImage image, BackupCommand command) {
+        Formats.require(Formats.THIRD, image, "The command");
+        BackupState changed;
+        try {
+            changed = BackupCodec.apply(image.backups(), command);
+        } catch (FaultException e) {
+            return new Outcome.Refused(e.fault());
+        }
+        return changed.equals(image.backups())
+                ? new Outcome.Unchanged()
+                : Outcome.changed(image.next().backups(changed).build());
     }
 
     private static Outcome changeLayout(ClusterImage image, LayoutCommand command) {

@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.replica;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import io.millrace.broker.metadata.backup.codec.BackupCodec;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
@@ -185,6 +186,7 @@ public final class ImageParts {
                 before.quotas()
                         .with(QuotaCodec.changes(parts.stream()
                                 .flatMap(part -> part.getQuotasList().stream())
-                                .toList())));
+                                .toList())),
+                BackupCodec.state(cluster.getBackups()));
     }
 }

@@ -2,6 +2,8 @@ package io.millrace.broker.metadata.replica;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.backup.codec.BackupCodec;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
@@ -51,6 +53,9 @@ public final class MetadataCodec {
         }
         if (!image.layout().equals(Layout.INITIAL)) {
             row.setLayout(LayoutCodec.row(image.layout()));
+        }
+        if (!image.backups().equals(BackupState.NONE)) {
+            row.setBackups(BackupCodec.row(image.backups()));
         }
         UUID cluster = image.clusterId();
         if (cluster != null) {

@@ -11,6 +11,7 @@ import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.ReplicatedLog;
@@ -27,6 +28,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +55,9 @@ public final class MetadataReplica implements AutoCloseable {
 
     private final CommandQueue commands;
 
+    /** The image at the entry of the last snapshot, until its caller has taken it. */
+    private final AtomicReference<@Nullable ClusterImage> snapshot = new AtomicReference<>();
+
     @GuardedBy("proposing")
     private long checkpointedIndex;
 
@@ -73,8 +80,51 @@ public final class MetadataReplica implements AutoCloseable {
         this.proposer = new ThreadPoolExecutor(
                 1, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Threads.named("metadata-changes"));
         proposer.allowCoreThreadTimeOut(true);
-        this.commands = new CommandQueue(
-                entry -> propose(entry, (image, any) -> null).thenApply(MetadataReplica::results), proposer);
+        this.commands = new CommandQueue(this::write, proposer);
+    }
+
+    private CompletableFuture<List<CommandQueue.Result>> write(MetadataEntry.Builder entry) {
+        List<MetadataEntry> all = EntryDecision.commands(entry.build());
+        boolean isSnapshot = all.get(all.size() - 1).getBackup().hasTakeSnapshot();
+        return propose(entry, (image, any) -> null).thenApply(applied -> {
+            if (isSnapshot) {
+                snapshot.set(applied.image());
+            }
+            return results(applied);
+        });
+    }
+
+    /**
+     * Schedules the snapshot of a backup. It contains exactly the changes that reach this leader before an instant; no
+     * change waits for it. One snapshot is taken at a time.
+     *
+     * @param isDue whether the instant has passed
+     * @return to be called after the instant. It blocks as {@link #change} does, and fails with NOT_LEADER unless this
+     *     replica has led without interruption
+     */
+    public Supplier<ClusterImage> scheduleSnapshot(long backup, BooleanSupplier isDue) {
+        long term = requireLeading().term();
+        CompletableFuture<MetadataChange> taken = commands.addAt(
+                MetadataEntry.newBuilder()
+                        .setBackup(BackupCommand.newBuilder().setTakeSnapshot(backup))
+                        .build(),
+                isDue);
+        return () -> {
+            commands.releaseBarrier();
+            var unused = await(taken);
+            ClusterImage image = snapshot.getAndSet(null);
+            if (image == null || requireLeading().term() != term) {
+                throw Faults.failed(
+                        ErrorCode.NOT_LEADER, "shard/0", "The leader of the metadata changed during the snapshot.");
+            }
+            return image;
+        };
+    }
+
+    /** Returns the shard time, in microseconds since the epoch. */
+    public long nowMicros() {
+        clock.heard(machine.timeMicros());
+        return clock.now();
     }
 
     public ClusterImage image() {

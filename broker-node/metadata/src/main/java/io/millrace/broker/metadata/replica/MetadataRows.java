@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.replica;
 
 import com.google.common.collect.Sets;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.millrace.broker.metadata.backup.codec.BackupCodec;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
@@ -82,7 +83,8 @@ public final class MetadataRows {
                     AccessStore.read(rows),
                     ExchangeStore.read(rows),
                     LayoutCodec.layout(row.getLayout(), reassignments),
-                    QuotaCodec.read(values(rows, QuotaCodec.ROW)));
+                    QuotaCodec.read(values(rows, QuotaCodec.ROW)),
+                    BackupCodec.state(row.getBackups()));
         } catch (InvalidProtocolBufferException e) {
             throw MetadataCodec.damaged("a row", e);
         }

@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.replica;
 
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -10,6 +11,7 @@ import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.ChangeMetadataRequest;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.PeerServiceGrpc;
@@ -142,6 +144,12 @@ public final class MetadataShard {
     public void changeQuotas(Map<QuotaKey, OptionalLong> limits) {
         Formats.require(Formats.THIRD, image(), "A quota");
         var unused = change(QuotaCodec.entry(limits));
+    }
+
+    /** Changes the state of backups, and returns a state that contains the change. */
+    public BackupState changeBackups(BackupCommand.Builder command) {
+        Formats.require(Formats.THIRD, image(), "A backup");
+        return change(MetadataEntry.newBuilder().setBackup(command)).backups();
     }
 
     /** Assigns a block of {@code count} producer ids; returns the first. */

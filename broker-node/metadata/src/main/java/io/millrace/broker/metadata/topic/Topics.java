@@ -241,6 +241,11 @@ public record Topics(
         if (CleanupConfig.NONE.equals(TopicSetting.CLEANUP_POLICY.text(config))) {
             Formats.require(Formats.THIRD, metadata.image(), "A topic without a cleanup policy");
         }
+        for (TopicSetting setting : TopicSetting.values()) {
+            if (config.containsKey(setting.key())) {
+                Formats.require(setting.formats(), metadata.image(), "The topic setting " + setting.key());
+            }
+        }
         return config;
     }
 

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.TakeProducerIds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +33,38 @@ class CommandQueueTest {
                         .setTakeProducerIds(TakeProducerIds.newBuilder().setCount(number))
                         .build())
                 .toList();
+    }
+
+    @Test
+    void aSnapshotEndsItsEntryAndPrecedesWhatArrivesAfterItsInstantAlsoIfTheTimerIsLate() {
+        List<Runnable> tasks = new ArrayList<>();
+        List<List<MetadataEntry>> entries = new ArrayList<>();
+        CommandQueue stalled = new CommandQueue(
+                entry -> {
+                    List<MetadataEntry> all = EntryDecision.commands(entry.build());
+                    entries.add(all);
+                    return CompletableFuture.completedFuture(
+                            Collections.nCopies(all.size(), new CommandQueue.Result(new MetadataChange(1, -1), null)));
+                },
+                tasks::add);
+        MetadataEntry snapshot = MetadataEntry.newBuilder()
+                .setBackup(BackupCommand.newBuilder().setTakeSnapshot(7))
+                .build();
+        List<MetadataEntry> changes = commands(2);
+        AtomicBoolean isDue = new AtomicBoolean();
+
+        CompletableFuture<MetadataChange> taken = stalled.addAt(snapshot, isDue::get);
+        stalled.releaseBarrier();
+        var unused = stalled.add(changes.get(0));
+        isDue.set(true);
+        var unusedToo = stalled.add(changes.get(1));
+        stalled.releaseBarrier();
+        while (!tasks.isEmpty()) {
+            tasks.remove(0).run();
+        }
+
+        assertThat(entries).containsExactly(List.of(changes.get(0), snapshot), List.of(changes.get(1)));
+        assertThat(taken).isCompleted();
     }
 
     @Test

@@ -1,0 +1,161 @@
+package io.millrace.broker.metadata.backup;
+
+import com.google.common.collect.ImmutableList;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the metadata stores about backups. Immutable and pure. A transition is idempotent, and throws a
+ * {@link FaultException} if it is refused.
+ *
+ * @param urls the {@code object-store.url} of each broker that has one
+ * @param repositories all that blocks may be in. The number of a repository is its index plus 1, and never changes
+ * @param current the number of the repository to which the cluster writes; 0: there is none yet
+ * @param begun the last backups that began, oldest first. Their numbers rise across repositories
+ * @param oldestKept the oldest restore point that garbage collection keeps; it never falls
+ * @param isFenced whether another cluster writes to the current repository. Nothing is uploaded, evicted or deleted then
+ */
+public record BackupState(
+        Map<Integer, String> urls,
+        List<UUID> repositories,
+        int current,
+        List<Begun> begun,
+        long oldestKept,
+        boolean isFenced,
+        ErasedTopics erasures) {
+    public static final BackupState NONE =
+            new BackupState(Map.of(), List.of(), 0, List.of(), 0, false, ErasedTopics.NONE);
+
+    /** The number of backups whose tokens are kept. */
+    public static final int KEPT_TOKENS = 16;
+
+    private static final String RESOURCE = "backup";
+
+    /** @param token random; it distinguishes this cluster's manifest from that of a clone */
+    public record Begun(long number, long token) {}
+
+    public BackupState {
+        urls = Map.copyOf(urls);
+        repositories = List.copyOf(repositories);
+        begun = List.copyOf(begun);
+    }
+
+    /** Returns the id of the repository with this number; null: there is none. */
+    public @Nullable UUID repository(int number) {
+        return number < 1 || number > repositories.size() ? null : repositories.get(number - 1);
+    }
+
+    /** Returns the number of a repository; 0: it has none. */
+    public int numberOf(UUID repository) {
+        return repositories.indexOf(repository) + 1;
+    }
+
+    /** Returns the number of the last backup that began; 0: none has. */
+    public long lastNumber() {
+        return begun.isEmpty() ? 0 : begun.get(begun.size() - 1).number();
+    }
+
+    /** @param url empty: the broker has none */
+    public BackupState withUrl(int broker, String url) {
+        Map<Integer, String> next = new HashMap<>(urls);
+        if (url.isEmpty()) {
+            next.remove(broker);
+        } else {
+            next.put(broker, url);
+        }
+        return new BackupState(next, repositories, current, begun, oldestKept, isFenced, erasures);
+    }
+
+    /** Gives a repository a number, so that rows can name its packs. */
+    public BackupState withRepository(UUID id) {
+        return repositories.contains(id)
+                ? this
+                : new BackupState(urls, append(repositories, id), current, begun, oldestKept, isFenced, erasures);
+    }
+
+    /** Continues in a new repository, and lifts the fence. */
+    public BackupState writingTo(UUID id, int replaced) {
+        if (id.equals(repository(current))) {
+            return this;
+        }
+        if (replaced != current || repositories.contains(id)) {
+            throw refused("The cluster has changed its repository meanwhile.");
+        }
+        List<UUID> all = append(repositories, id);
+        return new BackupState(urls, all, all.size(), begun, oldestKept, false, erasures);
+    }
+
+    public BackupState begin(Begun backup) {
+        if (begun.contains(backup)) {
+            return this;
+        }
+        requireWritable();
+        if (backup.number() <= lastNumber()) {
+            throw refused(
+                    "Backup " + backup.number() + " cannot begin, because backup " + lastNumber() + " has begun.");
+        }
+        List<Begun> kept = begun.subList(begun.size() < KEPT_TOKENS ? 0 : 1, begun.size());
+        return new BackupState(urls, repositories, current, append(kept, backup), oldestKept, isFenced, erasures);
+    }
+
+    /** Refuses unless this is the last backup that began. */
+    public BackupState snapshot(long number) {
+        if (number != lastNumber()) {
+            throw refused("Backup " + number + " is not the last one that began, which is " + lastNumber() + ".");
+        }
+        return this;
+    }
+
+    /** Raises {@link #oldestKept}, and forgets the erasures that no kept restore point precedes. */
+    public BackupState keepFrom(long restorePoint) {
+        requireWritable();
+        if (restorePoint > lastNumber()) {
+            throw refused("Backup " + restorePoint + " has not begun.");
+        }
+        return restorePoint <= oldestKept
+                ? this
+                : new BackupState(
+                        urls, repositories, current, begun, restorePoint, isFenced, erasures.collected(restorePoint));
+    }
+
+    /** Has no effect if the cluster has left that repository. */
+    public BackupState fence(int repository) {
+        return repository != current || current == 0
+                ? this
+                : new BackupState(urls, repositories, current, begun, oldestKept, true, erasures);
+    }
+
+    /** Records that the packs written so far may contain erased records of a topic. */
+    public BackupState erased(UUID topic) {
+        return repositories.isEmpty() ? this : with(erasures.erased(topic, lastNumber()));
+    }
+
+    /** See {@link ErasedTopics#cleaned}. */
+    public BackupState cleaned(List<UUID> topics, long restorePoint) {
+        return with(erasures.cleaned(topics, restorePoint));
+    }
+
+    private BackupState with(ErasedTopics next) {
+        return new BackupState(urls, repositories, current, begun, oldestKept, isFenced, next);
+    }
+
+    private void requireWritable() {
+        if (current == 0 || isFenced) {
+            throw refused(isFenced ? "The cluster is fenced from its repository." : "The cluster has no repository.");
+        }
+    }
+
+    private static FaultException refused(String message) {
+        return Faults.failed(ErrorCode.FENCED, RESOURCE, message);
+    }
+
+    private static <T> List<T> append(List<T> list, T item) {
+        return ImmutableList.<T>builder().addAll(list).add(item).build();
+    }
+}

@@ -1,0 +1,181 @@
+package io.millrace.broker.metadata.replica;
+
+import static io.millrace.broker.metadata.image.ClusterImageTest.changed;
+import static io.millrace.broker.metadata.image.ClusterImageTest.formed;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.backup.ErasedTopics;
+import io.millrace.broker.metadata.backup.ErasedTopics.Erasure;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.internal.v1.BackupCommand;
+import io.millrace.internal.v1.BackupRow;
+import io.millrace.internal.v1.MetadataEntry;
+import io.millrace.storage.index.MemoryRows;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The state of backups as entries, as a row and between brokers. */
+final class BackupRowsTest {
+    private static final Path GOLDEN = Path.of("src/test/resources/golden/v3/backups.txt");
+    private static final UUID FIRST = new UUID(1, 1);
+    private static final UUID SECOND = new UUID(2, 2);
+    private static final UUID TOPIC = new UUID(3, 3);
+
+    private final ClusterImage bare = changed(formed(1).raiseFormats(Formats.THIRD));
+    private final ClusterImage started = after(bare, putRepository(FIRST, 0), begin(1));
+
+    private static BackupCommand.Builder command() {
+        return BackupCommand.newBuilder();
+    }
+
+    private static BackupCommand.Builder putRepository(UUID id, int replaced) {
+        return command()
+                .setPutRepository(BackupCommand.PutRepository.newBuilder()
+                        .setId(IdBytes.of(id))
+                        .setReplaced(replaced));
+    }
+
+    private static BackupCommand.Builder begin(long number) {
+        return command().setBegin(BackupRow.Begun.newBuilder().setNumber(number).setToken(100 + number));
+    }
+
+    private static BackupCommand.Builder erased(UUID topic) {
+        return command().setErasedTopic(IdBytes.of(topic));
+    }
+
+    private static BackupCommand.Builder cleaned(long restorePoint) {
+        return command()
+                .setCleaned(BackupCommand.Cleaned.newBuilder()
+                        .setRestorePoint(restorePoint)
+                        .addTopicIds(IdBytes.of(TOPIC)));
+    }
+
+    private static byte[] entry(BackupCommand.Builder command) {
+        return MetadataEntry.newBuilder()
+                .setFormat(1)
+                .setBackup(command)
+                .build()
+                .toByteArray();
+    }
+
+    private static Outcome apply(ClusterImage image, BackupCommand.Builder command) {
+        return EntryDecision.decide(image, entry(command)).outcomes().get(0);
+    }
+
+    /** Applies commands, each of which must change the image once, and not again. */
+    private static ClusterImage after(ClusterImage image, BackupCommand.Builder... commands) {
+        ClusterImage next = image;
+        for (BackupCommand.Builder command : commands) {
+            next = changed(apply(next, command));
+            assertThat(apply(next, command)).isInstanceOf(Outcome.Unchanged.class);
+        }
+        return next;
+    }
+
+    @Test
+    void bytesAreThoseOfTheThirdFormatAndReadBack() throws IOException {
+        BackupCommand.Builder[] commands = {
+            command()
+                    .setRegisterUrl(BackupRow.StoreUrl.newBuilder().setBroker(1).setUrl("s3://b/p")),
+            putRepository(FIRST, 0),
+            begin(1),
+            erased(TOPIC),
+            begin(2),
+            cleaned(2),
+            command().setKeepFrom(1),
+            command().setFence(1)
+        };
+        ClusterImage image = after(bare, commands);
+        List<String> lines = new ArrayList<>();
+        Stream.concat(Stream.of(commands), Stream.of(command().setTakeSnapshot(2)))
+                .forEach(command -> lines.add("entry " + HexFormat.of().formatHex(entry(command))));
+        lines.add("row "
+                + HexFormat.of().formatHex(MetadataCodec.clusterRow(image).toByteArray()));
+        if (Boolean.getBoolean("millrace.rewrite")) {
+            Files.write(GOLDEN, lines);
+        }
+        assertThat(Files.readAllLines(GOLDEN)).isEqualTo(lines);
+
+        MemoryRows rows = new MemoryRows();
+        MetadataRows.write(rows, ClusterImage.EMPTY, image);
+        assertThat(MetadataRows.read(rows)).isEqualTo(image);
+        ImageParts stream = new ImageParts();
+        assertThat(ImageParts.split(image, ClusterImage.EMPTY).stream()
+                        .flatMap(part -> Stream.ofNullable(stream.add(part))))
+                .containsExactly(image);
+    }
+
+    @Test
+    void nothingIsStoredWithoutAnObjectStoreOrBeforeTheThirdFormats() {
+        assertThat(MetadataCodec.clusterRow(bare).hasBackups()).isFalse();
+        assertThat(apply(bare, erased(TOPIC))).isInstanceOf(Outcome.Unchanged.class);
+        assertThat(apply(formed(1), putRepository(FIRST, 0))).isInstanceOf(Outcome.Refused.class);
+    }
+
+    @Test
+    void numbersRiseAndOnlyTheLastTokensAreKept() {
+        ClusterImage image = started;
+        for (int number = 2; number <= 20; number++) {
+            image = after(image, begin(number));
+        }
+
+        assertThat(image.backups().begun()).hasSize(BackupState.KEPT_TOKENS);
+        assertThat(image.backups().lastNumber()).isEqualTo(20);
+        assertThat(apply(image, begin(2))).isInstanceOf(Outcome.Refused.class);
+        assertThat(apply(image, command().setTakeSnapshot(19))).isInstanceOf(Outcome.Refused.class);
+        assertThat(apply(image, command().setKeepFrom(21))).isInstanceOf(Outcome.Refused.class);
+        assertThat(apply(after(image, command().setKeepFrom(9)), command().setKeepFrom(8)))
+                .isInstanceOf(Outcome.Unchanged.class);
+    }
+
+    @Test
+    void onlyANewRepositoryLiftsTheFence() {
+        ClusterImage fenced = after(started, command().setFence(1));
+        assertThat(apply(fenced, begin(2))).isInstanceOf(Outcome.Refused.class);
+        assertThat(apply(fenced, command().setKeepFrom(1))).isInstanceOf(Outcome.Refused.class);
+        assertThat(apply(fenced, putRepository(SECOND, 0))).isInstanceOf(Outcome.Refused.class);
+
+        ClusterImage moved = after(fenced, putRepository(SECOND, 1), begin(2));
+
+        assertThat(moved.backups().repositories()).containsExactly(FIRST, SECOND);
+        assertThat(apply(moved, command().setFence(1))).isInstanceOf(Outcome.Unchanged.class);
+        assertThat(apply(moved, putRepository(FIRST, 2))).isInstanceOf(Outcome.Refused.class);
+    }
+
+    @Test
+    void anErasureIsKeptUntilNoRestorePointPrecedesIt() {
+        ClusterImage image = after(started, erased(TOPIC));
+        assertThat(apply(image, cleaned(1))).isInstanceOf(Outcome.Unchanged.class);
+
+        image = after(image, begin(2), begin(3), cleaned(3), command().setKeepFrom(2));
+        assertThat(image.backups().erasures().of(TOPIC)).isEqualTo(new Erasure(1, 3));
+        assertThat(after(image, command().setKeepFrom(3)).backups().erasures()).isEqualTo(ErasedTopics.NONE);
+        assertThat(after(image, erased(TOPIC), command().setKeepFrom(3))
+                        .backups()
+                        .erasures()
+                        .of(TOPIC))
+                .isEqualTo(new Erasure(3, 0));
+    }
+
+    @Test
+    void tooManyErasuresBecomeOneOfAllTopics() {
+        BackupState state = started.backups();
+        for (int i = 1; i <= 501; i++) {
+            state = state.erased(new UUID(9, i));
+        }
+
+        assertThat(state.erasures().byTopic()).containsOnlyKeys(ErasedTopics.ALL_TOPICS);
+        assertThat(state.erasures().of(new UUID(9, 1))).isEqualTo(new Erasure(1, 0));
+    }
+}
