@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Memory: the size of the largest extent, {@link Run#ENOUGH_BYTES}, and one decoder. Used once, by one thread.
  */
 final class Sweep {
-    /** An extent of at least this size is not rewritten if no record is dropped from it. */
+    /** An extent of at least this size, or an offloaded one, is not rewritten if no record is dropped from it. */
     private static final int LARGE_BYTES = 64 << 10;
 
     private final StoredBatches stored;
@@ -98,8 +98,13 @@ final class Sweep {
     private boolean add(Stored extent) {
         Filtered filtered = Filtered.of(extent, filter);
         undecoded += filtered.undecoded();
-        if (filtered.dropped() == 0 && extent.row().length() >= LARGE_BYTES) {
-            return flush();
+        if (filtered.dropped() == 0
+                && (extent.row().length() >= LARGE_BYTES || extent.row().isOffloaded())) {
+            if (!flush()) {
+                return false;
+            }
+            settled = extent.row().lastOffset() + 1;
+            return true;
         }
         if (run != null && !run.takes(extent, joins) && !flush()) {
             return false;
