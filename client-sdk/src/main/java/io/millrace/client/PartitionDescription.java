@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param keyLow the partition owns the key coordinates {@code [keyLow, keyHigh)} within {@code 0..2^31}
  * @param logStart the first readable offset
  * @param logEnd the last readable offset plus one
+ * @param offloadedBytes the part of {@code bytes} that is only in the object store
  */
 public record PartitionDescription(
         int partition,
@@ -23,7 +24,24 @@ public record PartitionDescription(
         long logEnd,
         long records,
         long bytes,
-        Retention retention) {
+        Retention retention,
+        long offloadedBytes) {
+
+    /** Creates the description of a partition whose records are all on the brokers. */
+    public PartitionDescription(
+            int partition,
+            int shard,
+            int leader,
+            int leaderEpoch,
+            long keyLow,
+            long keyHigh,
+            long logStart,
+            long logEnd,
+            long records,
+            long bytes,
+            Retention retention) {
+        this(partition, shard, leader, leaderEpoch, keyLow, keyHigh, logStart, logEnd, records, bytes, retention, 0);
+    }
 
     /**
      * The retention status of the oldest records.

@@ -81,7 +81,8 @@ final class Wire {
                         each.getRetention().getPinsList().stream()
                                 .map(pin -> new PartitionDescription.Pin(
                                         StatusTranslator.hex(pin.getGroupId()), pin.getOffset()))
-                                .toList()));
+                                .toList()),
+                each.getOffloadedBytes());
     }
 
     private static @Nullable Instant instant(long millis) {

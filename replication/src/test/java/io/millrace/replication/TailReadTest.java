@@ -99,7 +99,8 @@ class TailReadTest {
                     ((ShardMachine) empty.machine()).newest(),
                     rig.shard.starts(),
                     rig.shardLog,
-                    empty.stored().known());
+                    empty.stored().known(),
+                    empty.offloaded());
         }
 
         void change() {

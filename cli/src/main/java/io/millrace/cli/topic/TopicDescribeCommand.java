@@ -99,6 +99,13 @@ final class TopicDescribeCommand extends ListingCommand {
                 .mapToLong(PartitionDescription::bytes)
                 .sum();
         print("holds        " + Figures.count(records, "record") + ", " + Figures.bytes(bytes));
+        long offloaded = topic.partitions().stream()
+                .mapToLong(PartitionDescription::offloadedBytes)
+                .sum();
+        if (offloaded > 0) {
+            print("stored       " + Figures.bytes(bytes - offloaded) + " local, " + Figures.bytes(offloaded)
+                    + " offloaded");
+        }
         if (!topic.balance().isEmpty()) {
             print("replicas     " + topic.replicas());
             print("balance      "

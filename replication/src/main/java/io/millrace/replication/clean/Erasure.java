@@ -3,10 +3,13 @@ package io.millrace.replication.clean;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.clean.Sweep.Swept;
+import io.millrace.replication.shard.Shard;
 import io.millrace.replication.shard.StoredBatches;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.storage.clean.Pace;
+import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +53,27 @@ public final class Erasure {
      * @param bytes that the erased records occupied
      */
     public record Step(long next, long records, long bytes) {}
+
+    /**
+     * Ends the erasure in a partition. The first block in the object store may contain records that were trimmed, and
+     * that the steps have therefore not read.
+     *
+     * @return false: the block changed meanwhile, and the call must be repeated
+     * @throws io.millrace.error.FaultException as {@link #step}
+     */
+    public static boolean finish(Shard shard, PartitionId partition, Target target) {
+        ExtentRow block = shard.tiers().partlyTrimmed(partition).orElse(null);
+        if (block == null) {
+            return true;
+        }
+        if (shard.tiers().isUploaded(block)) {
+            return shard.blocks().drop(List.of(block)) > 0;
+        }
+        long end = block.lastOffset() + 1;
+        return step(shard.batches(), partition, target, block.baseOffset(), end, bytes -> true)
+                        .next()
+                >= end;
+    }
 
     /**
      * Erases records in a part of the stored batches.

@@ -41,9 +41,14 @@ public final class ExtentReader {
     public record Damage(long from, long to, int position, String reason) {}
 
     /** The source of an extent's bytes. */
-    interface Bytes {
+    public interface Bytes {
         /** As {@link ExtentSource#read}. */
         void read(int offset, ByteBuffer target);
+
+        /** Returns the remaining bytes of a buffer, which stays unchanged. */
+        static Bytes of(ByteBuffer whole) {
+            return (offset, target) -> target.put(whole.slice(whole.position() + offset, target.remaining()));
+        }
     }
 
     public ExtentReader(ExtentSource shardLog, ExtentRow row, List<EpochStart> epochs) {
@@ -55,6 +60,31 @@ public final class ExtentReader {
         this.bytes = bytes;
         this.row = row;
         this.leaderEpoch = EpochRow.epochAt(epochs, row.baseOffset());
+    }
+
+    /**
+     * Verifies all bytes of an extent without copying them. The leader epoch is only compared between the batches.
+     *
+     * @param whole from position 0, with the length of the row
+     * @return the first damage; null: there is none
+     */
+    public static @Nullable Damage firstDamage(ByteBuffer whole, ExtentRow row) {
+        int epoch;
+        try {
+            epoch = BatchHeader.readAhead(whole, 0).partitionLeaderEpoch();
+        } catch (InvalidBatchException e) {
+            epoch = -1; // the reader finds the same damage
+        }
+        ExtentReader reader = new ExtentReader(Bytes.of(whole), row, List.of(new EpochStart(epoch, 0)));
+        try {
+            for (Place place = reader.start(); !reader.isEnd(place); ) {
+                reader.header(whole, place.position(), place);
+                place = reader.after(place, reader.verified(whole, place.position(), place));
+            }
+            return null;
+        } catch (DamageException e) {
+            return e.damage();
+        }
     }
 
     public Place start() {

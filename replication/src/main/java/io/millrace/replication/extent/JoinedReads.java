@@ -28,7 +28,7 @@ public final class JoinedReads {
         this.extents = extents;
     }
 
-    /** Returns the bytes of one extent. */
+    /** Returns the bytes of one extent, which must be local. */
     public ExtentReader.Bytes of(int number) {
         return (offset, target) -> read(number, offset, target);
     }
@@ -57,7 +57,7 @@ public final class JoinedReads {
         int end = end(row);
         for (int next = number + 1; next < extents.size() && end - from < MAX_BYTES; next++) {
             ExtentRow neighbour = extents.get(next);
-            if (neighbour.file() != row.file() || neighbour.position() != end) {
+            if (neighbour.isOffloaded() || neighbour.file() != row.file() || neighbour.position() != end) {
                 break;
             }
             end = end(neighbour);

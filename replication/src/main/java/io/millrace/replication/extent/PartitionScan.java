@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads all stored extents of one partition from the disk, and computes their {@link RollingChecksum}. It reads them in
+ * Reads all local extents of one partition from the disk, and computes their {@link RollingChecksum}. It reads them in
  * the order of their offsets, with every check that a consumer's read makes. It takes a few rows at a time, so that no
  * view of the index is open for long. Used once, by one thread.
  */
@@ -39,6 +39,7 @@ final class PartitionScan {
     private boolean isStopped;
     private long replacements = -1;
     private boolean hasChanged;
+    private boolean hasOffloaded;
 
     PartitionScan(
             PartitionIndex index, ExtentSource source, DamagedExtents known, Partition partition, ScanVisitor visitor) {
@@ -75,7 +76,7 @@ final class PartitionScan {
                 }
             }
         }
-        return new Scanned(damaged, !isStopped && !hasChanged && damaged == 0, replacements, checksum);
+        return new Scanned(damaged, !isStopped && !hasChanged && damaged == 0, replacements, hasOffloaded, checksum);
     }
 
     private List<ExtentRow> rows(PartitionIndex.View view) {
@@ -96,11 +97,15 @@ final class PartitionScan {
         if (isStopped) {
             return;
         }
-        if (!visitor.next(row.length())) {
+        if (!visitor.next(row.isOffloaded() ? 0 : row.length())) {
             isStopped = true;
             return;
         }
-        readAll(row, epochs);
+        if (row.isOffloaded()) {
+            hasOffloaded = true;
+        } else {
+            readAll(row, epochs);
+        }
         next = row.lastOffset() + 1;
     }
 

@@ -131,10 +131,8 @@ public final class StoredExtents {
         }
         return serving.call(() -> {
             try (PartitionIndex.View view = index.view()) {
-                ExtentReader reader = new ExtentReader(
-                        (offset, target) -> target.put(bytes.slice(bytes.position() + offset, target.remaining())),
-                        row,
-                        EpochRow.all(view, row.partition()));
+                ExtentReader reader =
+                        new ExtentReader(ExtentReader.Bytes.of(bytes), row, EpochRow.all(view, row.partition()));
                 whole(reader, row);
                 return true;
             } catch (DamageException e) {
@@ -216,6 +214,7 @@ public final class StoredExtents {
                 Partition known = PartitionRow.get(view, partition);
                 if (known == null
                         || row == null
+                        || row.isOffloaded()
                         || row.baseOffset() != baseOffset
                         || row.lastOffset() != lastOffset
                         || row.length() != length) {

@@ -11,6 +11,7 @@ import io.millrace.replication.OffsetAtTime;
 import io.millrace.replication.ReadBatches;
 import io.millrace.replication.apply.NewestExtents;
 import io.millrace.replication.apply.PartitionTable;
+import io.millrace.replication.extent.BlockPendingException;
 import io.millrace.replication.extent.DamagedExtent;
 import io.millrace.replication.extent.DamagedExtents;
 import io.millrace.replication.extent.Decompression;
@@ -18,6 +19,7 @@ import io.millrace.replication.extent.ExtentReader;
 import io.millrace.replication.extent.ExtentReader.DamageException;
 import io.millrace.replication.extent.ExtentReader.Place;
 import io.millrace.replication.extent.JoinedReads;
+import io.millrace.replication.extent.OffloadedBlocks;
 import io.millrace.replication.extent.ReadCursors;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
@@ -43,7 +45,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads partitions: it finds the extents, takes their bytes from the shard log, and verifies each batch. The newest
  * extents are found in memory, the others in a view of the index; the result is the same. Only a read through the index
- * reports a fault. Any thread. A read returns the state that was applied when it began.
+ * reports a fault. Any thread. A read returns the state that was applied when it began. It never waits for the object
+ * store: see {@link BlockPendingException}.
  */
 public final class PartitionReader {
     /** Maximum size of an answer, whatever the caller requests. A single batch may be larger. */
@@ -64,6 +67,7 @@ public final class PartitionReader {
     private final ExtentSource source;
     private final ExtentSource resident;
     private final DamagedExtents damaged;
+    private final OffloadedBlocks offloaded;
     private final ReadCursors cursors = new ReadCursors();
 
     public PartitionReader(
@@ -72,7 +76,8 @@ public final class PartitionReader {
             NewestExtents newest,
             LogStarts starts,
             FrameLog log,
-            DamagedExtents damaged) {
+            DamagedExtents damaged,
+            OffloadedBlocks offloaded) {
         this.index = index;
         this.table = table;
         this.newest = newest;
@@ -80,6 +85,7 @@ public final class PartitionReader {
         this.source = log;
         this.resident = new ResidentBytes(log);
         this.damaged = damaged;
+        this.offloaded = offloaded;
     }
 
     /** @param takesLong whether to return a first batch that is larger than {@code maxBytes} */
@@ -141,6 +147,22 @@ public final class PartitionReader {
         }
     }
 
+    /** Returns false if memory shows that a read at an offset needs no offloaded block. Does not block. */
+    public boolean mayNeedBlock(PartitionId id, long offset) {
+        Partition partition = offloaded.isEnabled() ? table.get(id) : null;
+        return partition != null
+                && offset >= partition.logStart()
+                && offset < partition.logEnd()
+                && newest.from(partition, offset) == null;
+    }
+
+    /** Begins to load the block that a read at an offset needs. Empty: the read lacks none. */
+    public Optional<BlockPendingException> requestBlock(PartitionId id, long offset) {
+        return mayNeedBlock(id, offset)
+                ? withPartition(id, snapshot -> snapshot.requestBlock(offset))
+                : Optional.empty();
+    }
+
     public OffsetAtTime offsetAtTime(PartitionId id, long timestampMillis) {
         return withPartition(id, snapshot -> snapshot.offered().atTime(timestampMillis));
     }
@@ -170,6 +192,8 @@ public final class PartitionReader {
                 throw PartitionTable.absent(view, id).asException();
             }
             return read.apply(new Snapshot(view, starts.readable(partition, view), resource));
+        } catch (BlockPendingException e) {
+            throw e.asFault(resource);
         }
     }
 
@@ -208,6 +232,11 @@ public final class PartitionReader {
             this.maxBytes = maxBytes;
         }
 
+        @Nullable
+        ExtentRow firstIfOffloaded() {
+            return !extents.isEmpty() && extents.get(0).isOffloaded() ? extents.get(0) : null;
+        }
+
         /** Takes the next extent, and returns whether more are needed. */
         boolean add(ExtentRow row) {
             if (row.baseOffset() >= end) {
@@ -240,10 +269,11 @@ public final class PartitionReader {
             long offset = request.offset();
             int maxBytes = request.maxBytes();
             JoinedReads bytes = new JoinedReads(origin, extents);
-            ExtentReader first = new ExtentReader(bytes.of(0), extents.get(0), epochs);
+            ExtentRow row = extents.get(0);
+            ExtentReader first = new ExtentReader(row.isOffloaded() ? offloaded.bytes(row) : bytes.of(0), row, epochs);
             try {
-                Place from = place(first, extents.get(0), offset);
-                int withheld = request.takesLong() ? 0 : sizeIfLonger(extents.get(0), from, maxBytes);
+                Place from = place(first, row, offset);
+                int withheld = request.takesLong() ? 0 : sizeIfLonger(first, row, from, maxBytes);
                 return withheld > 0
                         ? new ReadBatches(
                                 ByteBuffer.allocate(0), offset, PartitionTable.status(partition), withheld, List.of())
@@ -258,9 +288,11 @@ public final class PartitionReader {
         }
 
         /** Returns the size of the batch at a boundary if it exceeds {@code bytes}; else 0. Reads only its header. */
-        private int sizeIfLonger(ExtentRow row, Place place, int bytes) throws DamageException {
-            int size =
-                    row.length() - place.position() > bytes ? new ExtentReader(origin, row, epochs).sizeAt(place) : 0;
+        private int sizeIfLonger(ExtentReader first, ExtentRow row, Place place, int bytes) throws DamageException {
+            if (row.length() - place.position() <= bytes) {
+                return 0;
+            }
+            int size = (row.isOffloaded() ? first : new ExtentReader(origin, row, epochs)).sizeAt(place);
             return size > bytes ? size : 0;
         }
 
@@ -275,11 +307,16 @@ public final class PartitionReader {
             ExtentReader reader = first;
             Place begin = from;
             for (int i = 0; i < extents.size(); i++) {
+                ExtentRow row = extents.get(i);
                 if (i > 0) {
-                    if (extents.get(i).length() > target.remaining() && target.remaining() < MIN_ROOM_BYTES) {
+                    if (row.length() > target.remaining() && target.remaining() < MIN_ROOM_BYTES) {
                         break;
                     }
-                    reader = new ExtentReader(bytes.of(i), extents.get(i), epochs);
+                    ExtentReader.Bytes content = row.isOffloaded() ? offloaded.loaded(row) : bytes.of(i);
+                    if (content == null) {
+                        break;
+                    }
+                    reader = new ExtentReader(content, row, epochs);
                     begin = reader.start();
                 }
                 Place end;
@@ -295,8 +332,11 @@ public final class PartitionReader {
                     next = end.offset();
                 }
                 if (!reader.isEnd(end)) {
-                    cursors.remember(extents.get(i), end);
+                    cursors.remember(row, end);
                     break;
+                }
+                if (row.isOffloaded()) {
+                    offloaded.source().release(row);
                 }
             }
             if (target.position() == 0 && target.capacity() < available) {
@@ -341,8 +381,13 @@ public final class PartitionReader {
             }
             Selection selection = new Selection(request.end(partition), request.maxBytes());
             ExtentRows.scan(rows, partition.handle(), request.offset(), selection::add);
+            ExtentRow block = selection.firstIfOffloaded();
+            boolean continuesRead = block != null && cursors.startFor(block, request.offset()) != null;
             try {
                 ReadBatches read = new Batches(partition, selection.extents, epochs, source).read(request);
+                if (continuesRead || (block != null && read.nextOffset() > block.lastOffset())) {
+                    offloaded.readAhead(rows, partition.handle(), read.nextOffset());
+                }
                 AbortedRanges aborted =
                         request.mayMeetAborted(partition) && read.batches().hasRemaining()
                                 ? AbortedRows.overlapping(rows, partition, request.offset(), read.nextOffset())
@@ -353,10 +398,17 @@ public final class PartitionReader {
             }
         }
 
-        /** Records the damage, and returns it as a fault. */
+        Optional<BlockPendingException> requestBlock(long offset) {
+            ExtentRow row = offset < partition.logStart() ? null : ExtentRows.locate(rows, partition.handle(), offset);
+            return row != null && row.isOffloaded()
+                    ? Optional.ofNullable(offloaded.source().request(row))
+                    : Optional.empty();
+        }
+
+        /** Records the damage of a local extent, and returns it as a fault. */
         private Fault damaged(ExtentReader.Damage damage) {
             ExtentRow row = ExtentRows.locate(rows, partition.handle(), damage.from());
-            if (row != null) {
+            if (row != null && !row.isOffloaded()) {
                 damaged.found(DamagedExtent.of(partition.id(), row, damage));
             }
             return ExtentReader.fault(damage, resource);
@@ -378,7 +430,15 @@ public final class PartitionReader {
         }
 
         private @Nullable OffsetAtTime find(ExtentRow row, long timestamp) {
-            ExtentReader reader = new ExtentReader(source, row, epochs);
+            if (!row.isOffloaded()) {
+                return find(new ExtentReader(source, row, epochs), row, timestamp);
+            }
+            ExtentReader reader = new ExtentReader(offloaded.bytes(row), row, epochs);
+            offloaded.source().release(row);
+            return find(reader, row, timestamp);
+        }
+
+        private @Nullable OffsetAtTime find(ExtentReader reader, ExtentRow row, long timestamp) {
             try {
                 Place place = reader.find(reader.start(), Math.max(row.baseOffset(), partition.logStart()));
                 while (!reader.isEnd(place)) {

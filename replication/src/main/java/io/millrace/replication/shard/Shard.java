@@ -20,7 +20,10 @@ import io.millrace.replication.apply.LeaseTimes;
 import io.millrace.replication.apply.PartitionTable;
 import io.millrace.replication.apply.ShardMachine;
 import io.millrace.replication.apply.Watchers;
+import io.millrace.replication.extent.BlockPendingException;
+import io.millrace.replication.extent.OffloadedBlocks;
 import io.millrace.replication.extent.StoredExtents;
+import io.millrace.replication.read.BlockReads;
 import io.millrace.replication.read.GroupReads;
 import io.millrace.replication.read.LogStarts;
 import io.millrace.replication.read.PartitionReader;
@@ -61,6 +64,7 @@ import io.millrace.storage.clean.DeadBytes;
 import io.millrace.storage.clean.DeadFileCleaner;
 import io.millrace.time.Time;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -97,6 +101,9 @@ public final class Shard implements AutoCloseable {
     /** How long {@link #close} waits for entries in flight. */
     private static final long CLOSE_MILLIS = 5_000;
 
+    /** How long a search by time waits for the object store. It occupies a thread that other requests need. */
+    private static final Duration SEARCH_WAIT = Duration.ofSeconds(2);
+
     private final int id;
     private final ShardConfig config;
     private final ShardListener listener;
@@ -106,6 +113,7 @@ public final class Shard implements AutoCloseable {
     private final Watchers watchers;
     private final ShardMachine machine;
     private final StoredExtents stored;
+    private final OffloadedBlocks offloaded;
     private final StoredBatches batches;
     private final LogStarts starts;
     private final PartitionReader reader;
@@ -150,17 +158,20 @@ public final class Shard implements AutoCloseable {
                 index, extent -> payload(shardLog, extent), cleaner, dead, nanoTime, listener, watchers, leaseTimes);
         this.time = new ShardTime(clock, machine);
         this.stored = new StoredExtents(id, index, shardLog, machine::amend, this::reading);
+        this.offloaded = new OffloadedBlocks(nanoTime);
         this.batches = new StoredBatches(
                 id,
                 index,
                 shardLog,
+                offloaded,
                 stored,
                 this::reading,
                 this::repairing,
                 (command, payload, timeout) -> propose(command, payload, nanoTime.getAsLong() + timeout.toNanos()));
         this.starts = new LogStarts(index, machine.table(), time::nowMicros, time::date, this::reading);
         this.groups = new GroupReads(this::viewing, this::viewing, starts, time::date);
-        this.reader = new PartitionReader(index, machine.table(), machine.newest(), starts, shardLog, stored.known());
+        this.reader = new PartitionReader(
+                index, machine.table(), machine.newest(), starts, shardLog, stored.known(), offloaded);
         this.files = new ShardFiles(id, shardLog, index, machine, cleaner, dead, this::checkAvailable, nanoTime);
         this.reassignments = new ShardReassignments(this, machine.tenures(), time::clock);
     }
@@ -436,6 +447,7 @@ public final class Shard implements AutoCloseable {
      *
      * <p>Faults: UNKNOWN_PARTITION; OFFSET_OUT_OF_RANGE with the range; CORRUPT if the first requested batch is
      * damaged, with exactly the range that cannot be read. Readable batches before a damaged one are returned first.
+     * SHARD_UNAVAILABLE, caused by a {@link BlockPendingException}, if the batch is offloaded and not loaded yet.
      */
     public ReadBatches read(PartitionId partition, long offset, int maxBytes, Isolation isolation) {
         return repairing(partition, () -> reader.read(partition, offset, maxBytes, true, isolation));
@@ -467,6 +479,16 @@ public final class Shard implements AutoCloseable {
                 .orElse(null);
     }
 
+    /** Returns false if memory shows that a read at an offset needs no offloaded block. Does not block. */
+    public boolean mayNeedBlock(PartitionId partition, long offset) {
+        return reader.mayNeedBlock(partition, offset);
+    }
+
+    /** Begins to load the block that a read at an offset needs. Null: the read lacks none. Faults: UNKNOWN_PARTITION. */
+    public @Nullable BlockPendingException requestBlock(PartitionId partition, long offset) {
+        return reading(() -> reader.requestBlock(partition, offset)).orElse(null);
+    }
+
     /** As {@link #partition}, but also null if that would read the index. Does not block. */
     public @Nullable PartitionStatus partitionInMemory(PartitionId partition) {
         checkAvailable();
@@ -485,7 +507,8 @@ public final class Shard implements AutoCloseable {
 
     /** Returns the first record with a timestamp ≥ the given one. Faults: UNKNOWN_PARTITION, CORRUPT. */
     public OffsetAtTime offsetAtTime(PartitionId partition, long timestampMillis) {
-        return repairing(partition, () -> reader.offsetAtTime(partition, timestampMillis));
+        return offloaded.awaiting(
+                SEARCH_WAIT, () -> repairing(partition, () -> reader.offsetAtTime(partition, timestampMillis)));
     }
 
     /** Returns the result of {@link ProducerExpiry#next} for the applied state. Any thread. */
@@ -578,6 +601,11 @@ public final class Shard implements AutoCloseable {
         return new TransactionReads(this::viewing);
     }
 
+    /** Returns which records of this shard are in the object store. */
+    public BlockReads tiers() {
+        return new BlockReads(this::viewing);
+    }
+
     /** Returns the state of work queues on this shard's partitions. */
     public QueueReads queues() {
         return queues;
@@ -605,6 +633,11 @@ public final class Shard implements AutoCloseable {
     /** Returns the stored extents of this replica, for scrubs, comparisons and repairs. */
     public StoredExtents stored() {
         return stored;
+    }
+
+    /** Returns the access to the bytes of offloaded rows. */
+    public OffloadedBlocks offloaded() {
+        return offloaded;
     }
 
     /** Returns the stored batches, for removing records on the leader. */

@@ -3,9 +3,12 @@ package io.millrace.replication.shard;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Executed;
 import io.millrace.replication.apply.PartitionTable;
+import io.millrace.replication.extent.BlockPendingException;
 import io.millrace.replication.extent.DamagedExtent;
 import io.millrace.replication.extent.ExtentReader;
+import io.millrace.replication.extent.ExtentReader.Damage;
 import io.millrace.replication.extent.ExtentReader.DamageException;
+import io.millrace.replication.extent.OffloadedBlocks;
 import io.millrace.replication.extent.StoredExtents;
 import io.millrace.replication.extent.StoredExtents.Serving;
 import io.millrace.replication.state.Cleaning;
@@ -47,11 +50,15 @@ public record StoredBatches(
         int shard,
         PartitionIndex index,
         ExtentSource source,
+        OffloadedBlocks offloaded,
         StoredExtents extents,
         Serving serving,
         Repairing repairing,
         Proposer proposer) {
     private static final int MAX_LOOKS = 4;
+
+    /** Maximum wait for an offloaded block while the object store responds. */
+    private static final Duration BLOCK_WAIT = Duration.ofSeconds(15);
 
     /** Proposes a command with the batches that belong to it. */
     interface Proposer {
@@ -124,16 +131,36 @@ public record StoredBatches(
         return repairing.call(id, () -> read(id, offset, end)).orElse(null);
     }
 
-    /** Reads a whole extent. Faults: CORRUPT. */
-    ByteBuffer verified(PartitionId id, ExtentRow row, List<EpochStart> epochs) {
+    /**
+     * Reads a whole extent, local or offloaded. Faults: CORRUPT, from the first damaged batch to the end of the extent,
+     * so that the caller can continue with the next one.
+     */
+    public ByteBuffer verified(PartitionId id, ExtentRow row, List<EpochStart> epochs) {
+        ExtentReader reader = row.isOffloaded()
+                ? new ExtentReader(offloaded.awaiting(BLOCK_WAIT, () -> block(id, row)), row, epochs)
+                : new ExtentReader(source, row, epochs);
         ByteBuffer batches = ByteBuffer.allocate(row.length());
         try {
-            new ExtentReader(source, row, epochs).readAll(batches);
+            reader.readAll(batches);
         } catch (DamageException e) {
-            extents.known().found(DamagedExtent.of(id, row, e.damage()));
-            throw ExtentReader.fault(e.damage(), "partition/" + id).asException();
+            if (!row.isOffloaded()) {
+                extents.known().found(DamagedExtent.of(id, row, e.damage()));
+            }
+            Damage first = e.damage();
+            Damage rest = new Damage(first.from(), row.lastOffset() + 1, first.position(), first.reason());
+            throw ExtentReader.fault(rest, "partition/" + id).asException();
         }
         return batches.flip();
+    }
+
+    private ExtentReader.Bytes block(PartitionId id, ExtentRow row) {
+        try {
+            ExtentReader.Bytes bytes = offloaded.bytes(row);
+            offloaded.source().release(row);
+            return bytes;
+        } catch (BlockPendingException e) {
+            throw e.asFault("partition/" + id);
+        }
     }
 
     private Optional<Stored> read(PartitionId id, long offset, long end) {

@@ -78,8 +78,9 @@ public record OwnErasures(OpenShards shards, Supplier<ClusterImage> image, LongS
         RatePace rate = new RatePace(BYTES_PER_SECOND, nanos);
         Pace pace = bytes -> nanos.getAsLong() - until < 0 && rate.take(bytes);
         Step step = Erasure.step(shard.batches(), id, target, first, last, pace);
+        boolean isRepeated = step.next() >= last && !Erasure.finish(shard, id, target);
         return EraseStepResponse.newBuilder()
-                .setNext(step.next())
+                .setNext(isRepeated ? last - 1 : step.next())
                 .setEnd(last)
                 .setRecords(step.records())
                 .setBytes(step.bytes())

@@ -15,6 +15,7 @@ import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.ReadBatches;
 import io.millrace.replication.apply.PartitionTable;
+import io.millrace.replication.extent.BlockPendingException;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Position;
 import java.nio.ByteBuffer;
@@ -36,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * watches its partitions, and notifies once that it is readable. That is when about {@code minBytes} are available, a
  * part has an error, or the time is over. <em>Reading</em> reads the records, when the front-end has memory for the
  * answer.
+ *
+ * <p>Offloaded records count as available once their block is in memory. The session waits a second for that, whatever
+ * the query's wait is. A part whose block is still being loaded gets no records.
  *
  * <p>Thread safe; no method blocks. Watches call on apply threads, which only wake the event loop of the connection. A
  * small query is checked and read there, as far as memory has the answer. Everything else runs on the reader threads.
@@ -59,6 +63,7 @@ public final class FetchSession {
     private final Check fullCheck;
     private final Object lock = new Object();
     private volatile boolean isAbandoned;
+    private volatile PendingBlocks pending = PendingBlocks.NONE;
 
     /** Null before the start. */
     private volatile @Nullable Runnable onReadable;
@@ -128,15 +133,31 @@ public final class FetchSession {
     }
 
     private void begin() {
-        if (fetches.isStopping || query.waitNanos() <= 0 || hasEnough((part, place) -> storedStatus(place))) {
+        if (fetches.hasObjectStore && PendingBlocks.arePossible(query, this::place)) {
+            fetches.executor.execute(this::requestBlocks);
+        } else {
+            waitFor(query.waitNanos());
+        }
+    }
+
+    private void requestBlocks() {
+        pending = PendingBlocks.request(query, this::place);
+        if (pending.isEmpty()) {
+            waitFor(query.waitNanos());
+        } else if (keep(pending.watch(() -> loop.execute(this::endWait)))) {
+            waitFor(BlockPendingException.RETRY_NANOS);
+        }
+    }
+
+    private void waitFor(long waitNanos) {
+        if (fetches.isStopping || waitNanos <= 0 || hasEnough((part, place) -> storedStatus(place))) {
             endWait();
             return;
         }
         watchAll();
         synchronized (lock) {
             if (!isClosed) {
-                timer = fetches.timers.schedule(
-                        () -> loop.execute(this::endWait), query.waitNanos(), TimeUnit.NANOSECONDS);
+                timer = fetches.timers.schedule(() -> loop.execute(this::endWait), waitNanos, TimeUnit.NANOSECONDS);
             }
         }
         // Check again, since no watch reported records that arrived after the first check and before the watch.
@@ -147,9 +168,7 @@ public final class FetchSession {
         for (FetchQuery.Part part : query.parts()) {
             try {
                 Place place = place(part);
-                PartitionWatch watch = place.shard().watch(place.id(), quickCheck::submit);
-                if (!keep(watch)) {
-                    watch.close();
+                if (!keep(place.shard().watch(place.id(), quickCheck::submit))) {
                     return;
                 }
             } catch (FaultException e) {
@@ -160,13 +179,15 @@ public final class FetchSession {
         }
     }
 
+    /** Keeps a watch until the wait ends. False: it has ended, and the watch is closed. */
     private boolean keep(PartitionWatch watch) {
         synchronized (lock) {
             if (!isClosed) {
-                watches.add(watch);
+                return watches.add(watch);
             }
-            return !isClosed;
         }
+        watch.close();
+        return false;
     }
 
     /** Ends the wait if there are enough records. If memory cannot rule out a fault, a reader thread looks for it. */
@@ -230,12 +251,13 @@ public final class FetchSession {
         long bytes = 0;
         for (FetchQuery.Part part : query.parts()) {
             try {
-                bytes += bytesAfter(part, statuses.apply(part, place(part)));
+                PartitionStatus status = statuses.apply(part, place(part));
+                bytes += pending.has(part) ? 0 : bytesAfter(part, status);
             } catch (FaultException e) {
                 return true;
             }
         }
-        return bytes > 0 && bytes >= query.minBytes();
+        return bytes > 0 && (bytes >= query.minBytes() || !pending.isEmpty());
     }
 
     private long bytesAfter(FetchQuery.Part part, PartitionStatus status) {
@@ -319,7 +341,11 @@ public final class FetchSession {
                 if (!mayBlock) {
                     return null;
                 }
-                answers.add(new FetchAnswer.Failed(i, named(e.fault(), part), status));
+                BlockPendingException block = BlockPendingException.of(e);
+                answers.add(
+                        block == null || block.isOutage() || status == null
+                                ? new FetchAnswer.Failed(i, named(e.fault(), part), status)
+                                : new FetchAnswer.Records(i, status, ByteBuffer.allocate(0), part.offset(), List.of()));
             }
         }
         if (bytes > 0) {

@@ -25,6 +25,7 @@ public final class Fetches {
     final ReadListener listener;
     final Set<FetchSession> waiting = ConcurrentHashMap.newKeySet();
     volatile boolean isStopping;
+    volatile boolean hasObjectStore;
 
     /** Receives a notification for each answer that was read. Must not block or throw. */
     public interface ReadListener {
@@ -58,6 +59,12 @@ public final class Fetches {
 
         record AtStart() implements StartPoint {}
 
+        /** The first record that is not offloaded. */
+        record AtLocalStart() implements StartPoint {}
+
+        /** The last record that is in the object store; offset -1 if there is none. */
+        record AtLastUploaded() implements StartPoint {}
+
         record AtEnd() implements StartPoint {}
 
         /** The first record with the largest timestamp. */
@@ -74,6 +81,11 @@ public final class Fetches {
      */
     public FetchSession open(Caller caller, FetchQuery query, Executor loop) {
         return new FetchSession(this, caller, query, loop);
+    }
+
+    /** Makes sessions wait for offloaded records, which costs a check of each part. */
+    public void expectOffloadedRecords() {
+        hasObjectStore = true;
     }
 
     /** Ends the wait of all sessions, now and in future. */
@@ -107,6 +119,14 @@ public final class Fetches {
                 throw OffsetRange.fault(place, at.offset(), status).asException();
             }
             return at(place, at.offset(), status);
+        }
+        if (point instanceof StartPoint.AtLocalStart) {
+            long first = place.shard().starts().first(place.id());
+            return at(place, Math.max(first, place.shard().tiers().firstLocal(place.id())), status);
+        }
+        if (point instanceof StartPoint.AtLastUploaded) {
+            long last = place.shard().tiers().lastUploaded(place.id());
+            return last < status.logStart() ? new FoundOffset(-1, -1, -1, status) : at(place, last, status);
         }
         long offset =
                 point instanceof StartPoint.AtStart ? place.shard().starts().first(place.id()) : isolation.end(status);

@@ -12,6 +12,7 @@ import io.millrace.replication.ShardListener;
 import io.millrace.replication.checkpoint.CheckpointInstall;
 import io.millrace.replication.checkpoint.Checkpoints;
 import io.millrace.replication.checkpoint.ReplicaPaths;
+import io.millrace.replication.extent.BlockSource;
 import io.millrace.replication.net.Wire;
 import io.millrace.replication.payload.PayloadExchange;
 import io.millrace.replication.ratis.ClosedByRaftException;
@@ -76,6 +77,7 @@ public final class OpenShards implements AutoCloseable {
 
     private volatile @Nullable RatisHost ratis;
     private volatile boolean isClosed;
+    private volatile BlockSource blocks = BlockSource.NONE;
 
     /**
      * What is needed to open shards.
@@ -176,6 +178,11 @@ public final class OpenShards implements AutoCloseable {
         directory.noteReplicas(ids); // not before Raft has stored the first members on disk
     }
 
+    /** Sets the source of offloaded blocks, for all shards that are open now or later. */
+    public void readBlocksFrom(BlockSource source) {
+        blocks = source;
+    }
+
     /** Opens the files of a replica; null: it was quarantined. */
     private @Nullable ShardReplica openFiles(int id) {
         try {
@@ -186,7 +193,7 @@ public final class OpenShards implements AutoCloseable {
                                 + (isMember ? ": it will be rebuilt from the other brokers" : ""));
             }
             incoming(id).finish();
-            return ShardReplica.open(id, paths(id), memory, settings, metadataEvents);
+            return ShardReplica.open(id, paths(id), memory, settings, () -> blocks, metadataEvents);
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.FULL) {
                 // Nothing is damaged: a restart after space was freed finds all files unchanged.

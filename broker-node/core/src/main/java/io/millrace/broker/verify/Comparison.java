@@ -169,6 +169,7 @@ record Comparison(Function<UUID, String> topicName) {
                     stored.put(each.stored().getReplacements(), each.stored().getChecksum());
             isDifferent |= other != null && other != each.stored().getChecksum();
             if (each.stored().getReplacements() == 0
+                    && !each.stored().getHasOffloaded()
                     && coversWhatIsStored(each.sum())
                     && each.sum().getChecksum() != each.stored().getChecksum()) {
                 return "The stored records do not match the checksum of the appended records.";

@@ -146,6 +146,7 @@ public final class ReplicaCheck {
                                 .setNumber(partition.id().number())
                                 .setWhole(scanned.isWhole() && isAllThere)
                                 .setChecksum(scanned.checksum())
+                                .setHasOffloaded(scanned.hasOffloaded())
                                 .setWrongStableOffset(shard.transactions().hasWrongStableOffset(partition.handle()))
                                 .setReplacements(scanned.replacements()))
                         .build());

@@ -18,6 +18,7 @@ import io.millrace.kafka.batch.TrailingGap;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.extent.BlockPendingException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -288,7 +289,9 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                             wanted.partition().partition());
             return TrailingGap.afterLastBatch(place, wanted.offset(), last, epoch, memory::reserve);
         } catch (FaultException e) {
-            return KafkaRecords.gap(wanted.offset(), last, epoch); // the last batch cannot be read
+            return BlockPendingException.of(e) != null
+                    ? KafkaRecords.none() // the client repeats its request
+                    : KafkaRecords.gap(wanted.offset(), last, epoch); // the last batch cannot be read
         }
     }
 

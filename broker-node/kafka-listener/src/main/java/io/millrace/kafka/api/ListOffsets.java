@@ -31,6 +31,7 @@ record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<Lis
     private static final long LATEST = -1;
     private static final long LARGEST_TIME = -3;
     private static final long EARLIEST_LOCAL = -4;
+    private static final long LATEST_TIERED = -5;
 
     private static final int FIRST_WITH_EPOCHS = 4;
 
@@ -100,8 +101,8 @@ record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<Lis
             return response.setErrorCode(epochError);
         }
         long time = wanted.timestamp();
-        if (time < EARLIEST_LOCAL) {
-            return response; // there is no tiered storage: such an offset is undefined
+        if (time < LATEST_TIERED) {
+            return response; // such an offset is undefined
         }
         if (isSearch(time) && core.nanos().getAsLong() - deadline > 0) {
             return response.setErrorCode(KafkaError.REQUEST_TIMED_OUT);
@@ -126,6 +127,12 @@ record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<Lis
         }
         if (time == LARGEST_TIME) {
             return new StartPoint.AtLargestTime();
+        }
+        if (time == EARLIEST_LOCAL) {
+            return new StartPoint.AtLocalStart();
+        }
+        if (time == LATEST_TIERED) {
+            return new StartPoint.AtLastUploaded();
         }
         return time < 0 ? new StartPoint.AtStart() : new StartPoint.AtTime(time);
     }

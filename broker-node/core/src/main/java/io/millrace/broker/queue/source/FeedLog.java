@@ -35,7 +35,7 @@ public final class FeedLog {
     private final CoordinatorThread thread;
     private final RecordLoader loader;
     private final Consumer<String> lost;
-    private boolean isClosed;
+    private volatile boolean isClosed;
 
     /** @param lost called with the reason when the feed's state of the queue may be wrong */
     public FeedLog(Place place, UUID queue, CoordinatorThread thread, RecordLoader loader, Consumer<String> lost) {
@@ -109,9 +109,12 @@ public final class FeedLog {
                 "The partition's new leader is loading the queue. Try again.");
     }
 
-    /** Reads records on another thread, and calls {@code then} on the queues' thread. Their memory is released after it. */
+    /**
+     * Reads records on another thread, and calls {@code then} on the queues' thread. Their memory is released after it.
+     * The read outlasts an outage of the object store, so that the feed keeps its leases.
+     */
     public <T> void load(Function<ReadMemory, T> what, Consumer<T> then) {
-        thread.whenComplete(loader.load(place.resource(), what), (loaded, failure) -> {
+        thread.whenComplete(loader.loadWhile(() -> !isClosed, place.resource(), what), (loaded, failure) -> {
             if (failure != null) {
                 lost.accept(String.valueOf(failure.getMessage()));
                 return;

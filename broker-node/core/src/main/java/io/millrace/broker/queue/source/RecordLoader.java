@@ -6,16 +6,19 @@ import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.FaultException;
+import io.millrace.replication.extent.BlockPendingException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * Runs all reads of queues' records, each with a grant of {@link Lane#QUEUE_READ}. A read begins with a small grant, so
  * it does not wait behind reads of large messages. If it cannot enlarge the grant, it releases it, waits for a larger
- * one, and begins again. Queues take turns. Thread safe.
+ * one, and begins again. It waits for an offloaded block in the same way, without a grant or a thread. Queues take turns. Thread safe.
  *
  * @param readers runs the reads, which block
  */
@@ -30,9 +33,27 @@ public record RecordLoader(Admission admission, Executor readers) {
      * @param read has no side effects, since it may be repeated
      */
     public <T> CompletableFuture<Loaded<T>> load(String resource, Function<ReadMemory, T> read) {
-        CompletableFuture<Loaded<T>> result = new CompletableFuture<>();
-        admit(Caller.anonymous(resource), Admission.SMALL_BYTES, read, result);
-        return result;
+        return start(resource, read, pending -> !pending.isOutage());
+    }
+
+    /** As {@link #load}, but an outage of the object store delays the read for as long as {@code isWanted} holds. */
+    public <T> CompletableFuture<Loaded<T>> loadWhile(
+            BooleanSupplier isWanted, String resource, Function<ReadMemory, T> read) {
+        return start(resource, read, pending -> isWanted.getAsBoolean());
+    }
+
+    /** @param waits whether the read is repeated for a block that it lacked */
+    private record Load<T>(
+            Caller caller,
+            Function<ReadMemory, T> read,
+            Predicate<BlockPendingException> waits,
+            CompletableFuture<Loaded<T>> result) {}
+
+    private <T> CompletableFuture<Loaded<T>> start(
+            String resource, Function<ReadMemory, T> read, Predicate<BlockPendingException> waits) {
+        Load<T> load = new Load<>(Caller.anonymous(resource), read, waits, new CompletableFuture<>());
+        admit(load, Admission.SMALL_BYTES);
+        return load.result();
     }
 
     /** As {@link #load}, but blocks for up to the deadline. Must not be called on a reader thread. */
@@ -46,31 +67,34 @@ public record RecordLoader(Admission admission, Executor readers) {
         }
     }
 
-    private <T> void admit(
-            Caller caller, long bytes, Function<ReadMemory, T> read, CompletableFuture<Loaded<T>> result) {
-        var unused = admission.admit(caller, Lane.QUEUE_READ, bytes, Runnable::run, grant -> {
+    private <T> void admit(Load<T> load, long bytes) {
+        var unused = admission.admit(load.caller(), Lane.QUEUE_READ, bytes, Runnable::run, grant -> {
             try {
-                readers.execute(() -> run(caller, grant, read, result));
+                readers.execute(() -> run(load, grant));
             } catch (RejectedExecutionException e) {
                 grant.close();
-                result.completeExceptionally(e);
+                load.result().completeExceptionally(e);
             }
         });
     }
 
-    private <T> void run(
-            Caller caller, Grant grant, Function<ReadMemory, T> read, CompletableFuture<Loaded<T>> result) {
+    private <T> void run(Load<T> load, Grant grant) {
         ReadMemory memory = new ReadMemory(grant);
         try {
-            T value = read.apply(memory);
+            T value = load.read().apply(memory);
             grant.settle(memory.used());
-            result.complete(new Loaded<>(value, grant));
+            load.result().complete(new Loaded<>(value, grant));
         } catch (ReadMemory.ShortageException e) {
             grant.close();
-            admit(caller, e.neededBytes + Math.min(e.neededBytes, MAX_HEADROOM_BYTES), read, result);
+            admit(load, e.neededBytes + Math.min(e.neededBytes, MAX_HEADROOM_BYTES));
         } catch (RuntimeException e) {
             grant.close();
-            result.completeExceptionally(e);
+            BlockPendingException pending = BlockPendingException.of(e);
+            if (pending != null && load.waits().test(pending)) {
+                var unused = pending.retry().thenRun(() -> admit(load, Admission.SMALL_BYTES));
+            } else {
+                load.result().completeExceptionally(e);
+            }
         }
     }
 }

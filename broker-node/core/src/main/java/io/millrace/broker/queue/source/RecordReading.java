@@ -12,6 +12,7 @@ import io.millrace.record.InvalidBatchException;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.ReadBatches;
+import io.millrace.replication.extent.BlockPendingException;
 import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
@@ -51,6 +52,7 @@ final class RecordReading {
     private long next;
     private boolean isFull;
     private boolean isLast;
+    private boolean hasAdvanced;
 
     RecordReading(Place place, ReadMemory memory, LongPredicate isWanted) {
         this.place = place;
@@ -86,6 +88,7 @@ final class RecordReading {
         } catch (FaultException e) {
             skip(e);
         }
+        hasAdvanced |= next > from;
     }
 
     /** Reads batches, and charges their buffer. Null: there is no memory for them. */
@@ -94,8 +97,12 @@ final class RecordReading {
         if (room == SMALL_READ_BYTES && !take(room)) {
             return null;
         }
-        ReadBatches read = place.shard().readWithin(place.id(), next, room, Isolation.COMMITTED);
-        memory.remove(room);
+        ReadBatches read;
+        try {
+            read = place.shard().readWithin(place.id(), next, room, Isolation.COMMITTED);
+        } finally {
+            memory.remove(room);
+        }
         if (!read.batches().hasRemaining()
                 && read.nextOffset() == next
                 && next < read.status().lastStableOffset()) {
@@ -207,6 +214,8 @@ final class RecordReading {
             skipTo(range.logStart());
         } else if (fault.detail() instanceof Fault.CorruptRange range && range.to() > next) {
             markUnreadable(range.to());
+        } else if (hasAdvanced && BlockPendingException.of(e) != null) {
+            isFull = true; // a repeated read could find that its earlier blocks have left the memory
         } else {
             throw e;
         }

@@ -335,6 +335,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                     .setLogEnd(bounds.logEnd())
                     .setRecords(bounds.records())
                     .setBytes(bounds.bytes())
+                    .setOffloadedBytes(bounds.offloadedBytes())
                     .setRetention(retention(bounds.retention()));
         }
         return description.build();

@@ -2,5 +2,16 @@ package io.millrace.broker.metadata.routing;
 
 import io.millrace.replication.RetentionOutlook;
 
-/** The offsets and sizes of a partition, and when its oldest records expire. */
-public record Bounds(int partition, long logStart, long logEnd, long records, long bytes, RetentionOutlook retention) {}
+/**
+ * The offsets and sizes of a partition, and when its oldest records expire.
+ *
+ * @param offloadedBytes the part of the bytes that is only in the object store
+ */
+public record Bounds(
+        int partition,
+        long logStart,
+        long logEnd,
+        long records,
+        long bytes,
+        long offloadedBytes,
+        RetentionOutlook retention) {}

@@ -357,6 +357,7 @@ public final class ShardCommands {
                 wire.getLogEnd(),
                 wire.getRecords(),
                 wire.getBytes(),
+                wire.getOffloadedBytes(),
                 new RetentionOutlook(wire.getOldestMillis(), wire.getExpiresMillis(), pins));
     }
 
@@ -373,6 +374,7 @@ public final class ShardCommands {
                     .setLogEnd(status.logEnd())
                     .setRecords(status.records())
                     .setBytes(status.bytes())
+                    .setOffloadedBytes(Math.min(status.bytes(), led.tiers().offloadedBytes(status.handle())))
                     .setOldestMillis(retention.oldestMillis())
                     .setExpiresMillis(retention.expiresMillis());
             retention
