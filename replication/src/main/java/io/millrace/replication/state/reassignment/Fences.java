@@ -118,8 +118,9 @@ public final class Fences {
                     (c, fences) ->
                             fences.producers(c.fences()) || c.ids().stream().anyMatch(fences::slot)),
             rule(
-                    RestoreRows.class, // the partitions of a topic that is being restored do not move
-                    (c, fences) -> ShardRestore.groups(c).stream().anyMatch(fences::groupOrAbsent)),
+                    RestoreRows.class,
+                    (c, fences) -> ShardRestore.partitions(c).stream().anyMatch(fences::partition)
+                            || ShardRestore.groups(c).stream().anyMatch(fences::groupOrAbsent)),
             exempt(WriteMarkers.class), // skips fenced partitions, and reports that it is incomplete
             exempt(ReadBarrier.class), // the read that follows it is fenced
             exempt(CommitBlocks.class), // these three skip the blocks of fenced partitions

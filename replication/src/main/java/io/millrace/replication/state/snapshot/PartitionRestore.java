@@ -74,7 +74,7 @@ final class PartitionRestore {
         changed.accept(partition.handle());
     }
 
-    private static PartitionId id(Part part) {
+    static PartitionId id(Part part) {
         return new PartitionId(
                 EntryIds.id(part.getPartition().getTopicId()),
                 part.getPartition().getNumber());

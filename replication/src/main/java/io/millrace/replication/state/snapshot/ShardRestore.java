@@ -3,6 +3,7 @@ package io.millrace.replication.state.snapshot;
 import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.RestoreRowsCommand;
 import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.RestoreRows;
 import io.millrace.replication.state.ShardCommand.RowsRestored;
 import io.millrace.storage.Rows;
@@ -24,6 +25,14 @@ public final class ShardRestore {
         content.getPartsList().forEach(part -> PartitionRestore.apply(rows, part, timeMicros, changedPartitions));
         content.getGroupsList().forEach(group -> GroupEntries.restore(rows, group));
         return new RowsRestored();
+    }
+
+    /** Returns the partitions that a command changes. */
+    public static List<PartitionId> partitions(RestoreRows command) {
+        return command.content().getPartsList().stream()
+                .filter(part -> EntryValidation.isValid(part.getPartition()))
+                .map(PartitionRestore::id)
+                .toList();
     }
 
     /** Returns the groups that a command changes. */
