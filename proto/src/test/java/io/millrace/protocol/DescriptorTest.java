@@ -23,6 +23,7 @@ import io.millrace.internal.v1.OnBehalf;
 import io.millrace.internal.v1.QueueCommand;
 import io.millrace.internal.v1.QuotaRow;
 import io.millrace.internal.v1.ReplyConsumer;
+import io.millrace.internal.v1.RestoreRow;
 import io.millrace.internal.v1.RestoreRowsCommand;
 import io.millrace.internal.v1.StatusRequest;
 import io.millrace.v1.ClaimRequest;
@@ -67,6 +68,7 @@ class DescriptorTest {
                         ClaimRequest.getDescriptor(),
                         VerifyReplicasRequest.getDescriptor(),
                         EntryHeader.getDescriptor(),
+                        RestoreRow.getDescriptor(),
                         RestoreRowsCommand.getDescriptor(),
                         SnapshotEntry.getDescriptor(),
                         ImportRequest.getDescriptor(),

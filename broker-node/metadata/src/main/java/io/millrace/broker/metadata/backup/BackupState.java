@@ -4,6 +4,7 @@ import com.google.common.collect.ImmutableList;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.RestoreRow;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param begun the last backups that began, oldest first. Their numbers rise across repositories
  * @param oldestKept the oldest restore point that garbage collection keeps; it never falls
  * @param isFenced whether another cluster writes to the current repository. Nothing is uploaded, evicted or deleted then
+ * @param restore the latest one; its state is NONE if there was none
  */
 public record BackupState(
         Map<Integer, String> urls,
@@ -28,9 +30,10 @@ public record BackupState(
         List<Begun> begun,
         long oldestKept,
         boolean isFenced,
-        ErasedTopics erasures) {
-    public static final BackupState NONE =
-            new BackupState(Map.of(), List.of(), 0, List.of(), 0, false, ErasedTopics.NONE);
+        ErasedTopics erasures,
+        RestoreRow restore) {
+    public static final BackupState NONE = new BackupState(
+            Map.of(), List.of(), 0, List.of(), 0, false, ErasedTopics.NONE, RestoreRow.getDefaultInstance());
 
     /** The number of backups whose tokens are kept. */
     public static final int KEPT_TOKENS = 16;
@@ -69,14 +72,15 @@ public record BackupState(
         } else {
             next.put(broker, url);
         }
-        return new BackupState(next, repositories, current, begun, oldestKept, isFenced, erasures);
+        return new BackupState(next, repositories, current, begun, oldestKept, isFenced, erasures, restore);
     }
 
     /** Gives a repository a number, so that rows can name its packs. */
     public BackupState withRepository(UUID id) {
         return repositories.contains(id)
                 ? this
-                : new BackupState(urls, append(repositories, id), current, begun, oldestKept, isFenced, erasures);
+                : new BackupState(
+                        urls, append(repositories, id), current, begun, oldestKept, isFenced, erasures, restore);
     }
 
     /** Continues in a new repository, and lifts the fence. */
@@ -88,7 +92,7 @@ public record BackupState(
             throw refused("The cluster has changed its repository meanwhile.");
         }
         List<UUID> all = append(repositories, id);
-        return new BackupState(urls, all, all.size(), begun, oldestKept, false, erasures);
+        return new BackupState(urls, all, all.size(), begun, oldestKept, false, erasures, restore);
     }
 
     public BackupState begin(Begun backup) {
@@ -101,7 +105,8 @@ public record BackupState(
                     "Backup " + backup.number() + " cannot begin, because backup " + lastNumber() + " has begun.");
         }
         List<Begun> kept = begun.subList(begun.size() < KEPT_TOKENS ? 0 : 1, begun.size());
-        return new BackupState(urls, repositories, current, append(kept, backup), oldestKept, isFenced, erasures);
+        return new BackupState(
+                urls, repositories, current, append(kept, backup), oldestKept, isFenced, erasures, restore);
     }
 
     /** Refuses unless this is the last backup that began. */
@@ -121,14 +126,21 @@ public record BackupState(
         return restorePoint <= oldestKept
                 ? this
                 : new BackupState(
-                        urls, repositories, current, begun, restorePoint, isFenced, erasures.collected(restorePoint));
+                        urls,
+                        repositories,
+                        current,
+                        begun,
+                        restorePoint,
+                        isFenced,
+                        erasures.collected(restorePoint),
+                        restore);
     }
 
     /** Has no effect if the cluster has left that repository. */
     public BackupState fence(int repository) {
         return repository != current || current == 0
                 ? this
-                : new BackupState(urls, repositories, current, begun, oldestKept, true, erasures);
+                : new BackupState(urls, repositories, current, begun, oldestKept, true, erasures, restore);
     }
 
     /** Records that the packs written so far may contain erased records of a topic. */
@@ -141,8 +153,12 @@ public record BackupState(
         return with(erasures.cleaned(topics, restorePoint));
     }
 
+    public BackupState withRestore(RestoreRow next) {
+        return new BackupState(urls, repositories, current, begun, oldestKept, isFenced, erasures, next);
+    }
+
     private BackupState with(ErasedTopics next) {
-        return new BackupState(urls, repositories, current, begun, oldestKept, isFenced, next);
+        return new BackupState(urls, repositories, current, begun, oldestKept, isFenced, next, restore);
     }
 
     private void requireWritable() {

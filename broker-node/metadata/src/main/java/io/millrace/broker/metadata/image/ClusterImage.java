@@ -346,7 +346,7 @@ public record ClusterImage(
             return this;
         }
 
-        Builder nextProducerId(long value) {
+        public Builder nextProducerId(long value) {
             nextProducerId = value;
             return this;
         }
@@ -356,12 +356,12 @@ public record ClusterImage(
             return this;
         }
 
-        Builder access(AccessImage value) {
+        public Builder access(AccessImage value) {
             access = value;
             return this;
         }
 
-        Builder namespaces(NamespaceSet value) {
+        public Builder namespaces(NamespaceSet value) {
             namespaces = value;
             return this;
         }

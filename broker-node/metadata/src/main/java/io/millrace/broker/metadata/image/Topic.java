@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +49,10 @@ public record Topic(
         DECLARED("declared"),
         /** The topic is LIVE, and a shard may not have created all its partitions yet. */
         GROWING("growing"),
+        /** The topic is CREATING, and a restore writes its partitions. Needs formats 3. */
+        RESTORING("restoring"),
+        /** Precedes an id under which the topic's records were backed up. Needs formats 3. */
+        FORMER_ID("former-id:"),
         /** The topic was deleted with its only queue. Only earlier releases read this flag. */
         DROPPED("dropped");
 
@@ -248,19 +253,64 @@ public record Topic(
 
     /** Returns the topic with more partitions, which shards have to create. */
     Topic growing(List<Partition> next) {
-        return with(state, next, List.of(Feature.GROWING.stored), queues); // a topic that grows has no other flag
+        Stream<String> kept = features.stream().filter(name -> name.startsWith(Feature.FORMER_ID.stored));
+        return with(
+                state,
+                next,
+                Stream.concat(kept, Stream.of(Feature.GROWING.stored)).toList(),
+                queues);
     }
 
     /** Returns the new topic as LIVE with its only queue. Its partition is not created yet. */
     Topic declared(QueueEntry queue) {
-        return with(
-                State.LIVE,
+        return with(State.LIVE, partitions, featuresWith(Feature.GROWING.stored), Map.of(queue.name(), queue));
+    }
+
+    /** Returns the topic of a backup under the id and name that it gets in a restore. */
+    public Topic copiedAs(UUID nextId, QualifiedName nextName) {
+        return new Topic(
+                nextId,
+                nextName.namespace(),
+                nextName.name(),
+                state,
+                placement,
+                replication,
                 partitions,
-                ImmutableList.<String>builder()
-                        .addAll(features)
-                        .add(Feature.GROWING.stored)
-                        .build(),
-                Map.of(queue.name(), queue));
+                config,
+                foreignConfig,
+                nextId.equals(id) ? features : featuresWith(Feature.FORMER_ID.stored + id),
+                queues,
+                affinity);
+    }
+
+    /** Returns the ids that the topic had before restores. The indexes of packs may still have them. */
+    public List<UUID> formerIds() {
+        return features.stream()
+                .filter(name -> name.startsWith(Feature.FORMER_ID.stored))
+                .map(name -> UUID.fromString(name.substring(Feature.FORMER_ID.stored.length())))
+                .toList();
+    }
+
+    /** Returns the new topic as one whose partitions only a restore creates. */
+    public Topic restoring() {
+        return with(State.CREATING, partitions, featuresWith(Feature.RESTORING.stored), queues);
+    }
+
+    public boolean isRestoring() {
+        return state == State.CREATING && has(Feature.RESTORING);
+    }
+
+    /** Returns the topic after a restore has written its partitions. */
+    public Topic restored() {
+        return with(State.LIVE, partitions, featuresWithout(Feature.RESTORING), queues);
+    }
+
+    private List<String> featuresWith(String added) {
+        return ImmutableList.<String>builder().addAll(features).add(added).build();
+    }
+
+    private List<String> featuresWithout(Feature removed) {
+        return features.stream().filter(name -> !name.equals(removed.stored)).toList();
     }
 
     /** Returns the topic as DELETING, without its queue. */
@@ -283,13 +333,7 @@ public record Topic(
 
     /** Returns the topic after its shards have created all partitions. */
     Topic ready() {
-        return with(
-                State.LIVE,
-                partitions,
-                features.stream()
-                        .filter(name -> !name.equals(Feature.GROWING.stored))
-                        .toList(),
-                queues);
+        return with(State.LIVE, partitions, featuresWithout(Feature.GROWING), queues);
     }
 
     /** Whether the topic is usable although a shard may not have created all its partitions yet. */

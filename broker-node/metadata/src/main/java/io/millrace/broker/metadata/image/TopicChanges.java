@@ -53,7 +53,7 @@ public final class TopicChanges {
     }
 
     /** @param as returns the new topic in the state that it begins with */
-    static Outcome create(ClusterImage image, NewTopic wanted, UnaryOperator<Topic> as) {
+    public static Outcome create(ClusterImage image, NewTopic wanted, UnaryOperator<Topic> as) {
         Topic same = image.topics().get(wanted.id());
         if (same != null && same.name().equals(wanted.name())) {
             return new Outcome.Unchanged();
@@ -216,7 +216,7 @@ public final class TopicChanges {
         if (topic == null || topic.state() == Topic.State.DELETING) {
             return unknown(id);
         }
-        return topic.state() == Topic.State.LIVE && !topic.isGrowing()
+        return topic.isRestoring() || (topic.state() == Topic.State.LIVE && !topic.isGrowing())
                 ? new Outcome.Unchanged()
                 : Outcome.changed(image.withTopic(topic.ready()));
     }
@@ -226,6 +226,12 @@ public final class TopicChanges {
         Topic topic = image.topics().get(id);
         if (topic == null) {
             return unknown(id);
+        }
+        if (topic.isRestoring()) {
+            return Outcome.refused(
+                    ErrorCode.INVALID_REQUEST,
+                    topic.resource(),
+                    "The topic is being restored from a backup. Wait for the restore, or cancel it.");
         }
         return topic.state() == Topic.State.DELETING
                 ? new Outcome.Unchanged()

@@ -12,6 +12,7 @@ import io.millrace.broker.access.Secret;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.name.Namespace;
+import io.millrace.common.RowGroups;
 import io.millrace.internal.v1.AccessRows;
 import io.millrace.internal.v1.LoginMethod;
 import io.millrace.internal.v1.ResourceKind;

@@ -261,6 +261,7 @@ final class EntryDecision {
             case CHANGE_QUOTAS ->
                 image.changeQuotas(QuotaCodec.changes(entry.getChangeQuotas().getChangesList()));
             case BACKUP -> changeBackups(image, entry.getBackup());
+            case RESTORE -> RestoreEntries.decide(image, entry.getRestore());
             case LIST -> throw new IllegalArgumentException("command lists cannot be nested");
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.name.Namespace;
+import io.millrace.common.RowGroups;
 import io.millrace.internal.v1.BindingRow;
 import io.millrace.internal.v1.BindingTarget;
 import io.millrace.internal.v1.ExchangeRow;

@@ -26,7 +26,8 @@ public final class ProducerIds {
     /** Returns a new id. Faults as {@link MetadataShard}. */
     public long next(Caller caller) {
         synchronized (lock) {
-            if (next == end) {
+            // After a restore, the ids below the floor may belong to the producers of the source.
+            if (next == end || next < metadata.image().backups().restore().getProducerIdFloor()) {
                 next = metadata.takeProducerIds(BLOCK);
                 end = next + BLOCK;
             }

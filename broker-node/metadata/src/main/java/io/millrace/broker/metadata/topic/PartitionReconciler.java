@@ -197,7 +197,7 @@ public final class PartitionReconciler implements Coordinator {
             Task task = tasks.get(id);
             if (task != null && task.isStarted()) {
                 update(task, latest(task.topic));
-            } else if (topic != null && topic.isPending()) {
+            } else if (topic != null && topic.isPending() && !topic.isRestoring()) {
                 Task standby = tasks.computeIfAbsent(id, any -> new Task(topic));
                 standby.topic = topic;
                 startIfLeader(standby);

@@ -72,7 +72,7 @@ record PartitionSteps(
                     creation(
                             shard,
                             kept.stream()
-                                    .filter(topic -> !hasMoved(image, topic))
+                                    .filter(topic -> !topic.isRestoring() && !hasMoved(image, topic))
                                     .toList()),
                     deadlineNanos);
             onCreated.accept(kept);

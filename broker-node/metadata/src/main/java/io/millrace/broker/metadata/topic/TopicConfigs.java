@@ -52,8 +52,14 @@ public final class TopicConfigs {
         return TopicConfig.effective(Map.of(), maxBatchBytes, retention);
     }
 
-    /** @param topic null: the metadata does not contain it, and its records are kept */
+    /**
+     * Nothing expires during a restore, since the positions and queues that pin records are written after them.
+     *
+     * @param topic null: the metadata does not contain it, and its records are kept
+     */
     public Retention retention(@Nullable Topic topic) {
-        return topic == null ? Retention.FOREVER : of(topic).retention();
+        return topic == null || topic.isRestoring()
+                ? Retention.FOREVER
+                : of(topic).retention();
     }
 }

@@ -55,6 +55,9 @@ public final class BackupCodec {
                         .setTopicId(IdBytes.of(topic))
                         .setBackup(erasure.backup())
                         .setCleanSince(erasure.cleanSince()));
+        if (!state.restore().getId().isEmpty()) {
+            row.setRestore(state.restore());
+        }
         return row.build();
     }
 
@@ -72,7 +75,8 @@ public final class BackupCodec {
                 row.getBegunList().stream().map(BackupCodec::begun).toList(),
                 row.getOldestKept(),
                 row.getFenced(),
-                new ErasedTopics(erasures));
+                new ErasedTopics(erasures),
+                row.getRestore());
     }
 
     private static BackupState.Begun begun(BackupRow.Begun row) {

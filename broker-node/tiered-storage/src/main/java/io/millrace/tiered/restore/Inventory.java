@@ -1,0 +1,208 @@
+package io.millrace.tiered.restore;
+
+import com.google.protobuf.ByteString;
+import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.objects.format.Manifest;
+import io.millrace.tiered.restore.RestorePlan.Damage;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * The first pass over the snapshots of a restore point. It verifies them, compares their blocks with listings of the
+ * packs, and collects what the second pass needs from all shards. It changes nothing. Not thread safe.
+ */
+final class Inventory {
+    /** Each reassignment that the source made after the restore point added 32,768 to a partition's leader epoch. */
+    private static final int EPOCH_GAP = 1_000_000;
+
+    /** Leaves room for the terms of the partition's shard. */
+    private static final int MAX_EPOCH_BASE = Integer.MAX_VALUE - (1 << 24);
+
+    private static final int NAMED_RANGES = 3;
+
+    private final RestorePoint point;
+    private final Translation translation;
+    private final PackListing packs;
+    private final Map<UUID, Totals> totals = new HashMap<>();
+    private final Map<ByteString, SnapshotEntry.Group> groups = new HashMap<>();
+    private final Set<ByteString> groupsWithPositions = new HashSet<>();
+    private final Set<SnapshotEntry.CommitDecision> decisions = new HashSet<>();
+    private final Map<Integer, Long> newestPacks = new HashMap<>();
+    private final List<Damage> damage = new ArrayList<>();
+    private long damagedRanges;
+
+    private static final class Totals {
+        private int partitions;
+        private long records;
+        private long bytes;
+        private int leaderEpoch;
+    }
+
+    private Inventory(RestorePoint point, Translation translation) {
+        this.point = point;
+        this.translation = translation;
+        this.packs = new PackListing(point);
+    }
+
+    /** Blocks on the object store. */
+    static Inventory of(RestorePoint point, Translation translation) {
+        Inventory inventory = new Inventory(point, translation);
+        point.manifest().shards().forEach(inventory::read);
+        for (Topic topic : translation.topics()) {
+            if (!topic.isGrowing()
+                    && inventory.totals(topic).partitions != topic.partitions().size()) {
+                throw point.invalid("its snapshots lack partitions of topic " + topic.qualifiedName());
+            }
+        }
+        return inventory;
+    }
+
+    private void read(Manifest.ShardSnapshot shard) {
+        PartitionSections sections = new PartitionSections(translation, shard.shard());
+        point.read(shard, entry -> {
+            PartitionSections.Section section = sections.of(entry);
+            if (section != null) {
+                count(section, entry);
+            } else if (entry.hasDecision()) {
+                decisions.add(entry.getDecision());
+            } else if (entry.hasGroup()
+                    && point.image()
+                                    .homeShard(
+                                            QualifiedName.ofKey(entry.getGroup().getName()))
+                            == shard.shard()) {
+                groups.put(entry.getGroup().getId(), entry.getGroup());
+            }
+        });
+    }
+
+    private void count(PartitionSections.Section section, SnapshotEntry entry) {
+        Totals sums = totals(section.topic());
+        if (entry.hasPartition()) {
+            sums.partitions++;
+            sums.leaderEpoch = Math.max(sums.leaderEpoch, entry.getPartition().getLeaderEpoch());
+        } else if (entry.hasPosition()) {
+            groupsWithPositions.add(entry.getPosition().getGroupId());
+        } else if (entry.hasMissing() && section.hasRecords()) {
+            SnapshotEntry.MissingRange range = entry.getMissing();
+            damaged(section, range.getBaseOffset(), range.getLastOffset(), "the records were not backed up");
+        } else if (entry.hasBlock() && section.hasRecords()) {
+            SnapshotEntry.Block block = entry.getBlock();
+            String defect = packs.defect(block);
+            if (defect == null) {
+                long readable = block.getLastOffset() + 1 - section.partition().getLogStart();
+                sums.records += Math.min(block.getRecords(), readable);
+                sums.bytes += block.getLength();
+                newestPacks.merge(block.getRepository(), block.getPackNumber(), Math::max);
+            } else {
+                damaged(section, block.getBaseOffset(), block.getLastOffset(), defect);
+            }
+        }
+    }
+
+    private void damaged(PartitionSections.Section section, long first, long last, String cause) {
+        if (damagedRanges++ < RestorePlan.MAX_DAMAGE) {
+            SnapshotEntry.Partition partition = section.partition();
+            damage.add(new Damage(
+                    section.topic().qualifiedName(),
+                    partition.getNumber(),
+                    Math.max(first, partition.getLogStart()),
+                    last,
+                    cause));
+        }
+    }
+
+    private Totals totals(Topic topic) {
+        return totals.computeIfAbsent(topic.id(), any -> new Totals());
+    }
+
+    /** @throws io.millrace.error.FaultException CORRUPT if records cannot be restored, unless they may be skipped */
+    void requireUsable() {
+        if (damagedRanges > 0 && !translation.restore().getSkipsDamaged()) {
+            throw Faults.failed(
+                    ErrorCode.CORRUPT,
+                    "backup",
+                    "Cannot restore " + damagedRanges + " range(s) of records from " + point + ": "
+                            + damage.stream()
+                                    .limit(NAMED_RANGES)
+                                    .map(Damage::toString)
+                                    .collect(Collectors.joining("; "))
+                            + ". Use --dry-run to list the ranges. Put the objects back, choose another restore point"
+                            + " with --at, or use --skip-damaged.");
+        }
+    }
+
+    boolean isIntact(SnapshotEntry.Block block) {
+        return packs.defect(block) == null;
+    }
+
+    /** Returns a base above every leader epoch that a client of the source may have seen. */
+    int epochBase(Topic topic) {
+        int stored = totals(topic).leaderEpoch;
+        long highest = topic.partitions().stream()
+                .flatMap(partition -> partition.chain().stream())
+                .mapToInt(Topic.Link::epochBase)
+                .reduce(stored, Math::max);
+        return (int) Math.max(stored + 1L, Math.min(MAX_EPOCH_BASE, highest + EPOCH_GAP));
+    }
+
+    /** Returns the groups to restore. With a single topic, these are the groups that have read it. */
+    Collection<SnapshotEntry.Group> groups() {
+        if (!translation.restore().hasTopic()) {
+            return groups.values();
+        }
+        Set<String> shareGroups = new HashSet<>();
+        for (Topic topic : translation.topics()) {
+            topic.queues().values().stream()
+                    .filter(queue -> !queue.group().isEmpty())
+                    .forEach(queue -> shareGroups.add(
+                            topic.namespace().qualify(queue.group()).key()));
+        }
+        return groups.values().stream()
+                .filter(group -> groupsWithPositions.contains(group.getId()) || shareGroups.contains(group.getName()))
+                .toList();
+    }
+
+    boolean commits(SnapshotEntry.OpenTransaction open) {
+        return decisions.contains(SnapshotEntry.CommitDecision.newBuilder()
+                .setProducerId(open.getProducerId())
+                .setNumber(open.getNumber())
+                .build());
+    }
+
+    /** Returns the highest number of a pack that the restore needs, by the source's number of its repository. */
+    Map<Integer, Long> newestPacks() {
+        return newestPacks;
+    }
+
+    RestorePlan plan(int users, List<String> warnings) {
+        List<RestorePlan.RestoredTopic> topics = translation.topics().stream()
+                .map(topic -> new RestorePlan.RestoredTopic(
+                        translation.name(topic),
+                        topic.partitions().size(),
+                        topic.queues().size(),
+                        totals(topic).records,
+                        totals(topic).bytes))
+                .toList();
+        return new RestorePlan(
+                point.repository().id(),
+                point.manifest().id().number(),
+                point.time(),
+                topics,
+                groups().size(),
+                users,
+                damage,
+                damagedRanges,
+                warnings);
+    }
+}

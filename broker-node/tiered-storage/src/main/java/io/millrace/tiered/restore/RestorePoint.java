@@ -1,0 +1,81 @@
+package io.millrace.tiered.restore;
+
+import com.google.common.collect.Iterators;
+import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.snapshot.MetadataSnapshot;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
+import io.millrace.objects.format.Manifest;
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.format.SnapshotPart;
+import io.millrace.protocol.UnknownFields;
+import io.millrace.replication.state.snapshot.EntryValidation;
+import io.millrace.replication.state.snapshot.SnapshotMerge;
+import java.time.Instant;
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * A restore point with its metadata. Immutable. Methods block on the object store, and throw its exceptions.
+ *
+ * @param image the source cluster's metadata, without brokers
+ */
+record RestorePoint(Repository repository, Manifest manifest, ClusterImage image) {
+
+    static RestorePoint read(Repository repository, ManifestId id) {
+        Manifest manifest = repository.manifest(id);
+        return new RestorePoint(repository, manifest, MetadataSnapshot.read(entries(repository, manifest.metadata())));
+    }
+
+    Instant time() {
+        return Instant.ofEpochMilli(manifest.id().timeMillis());
+    }
+
+    /** Returns the repository that the blocks of this restore point mean by a number. */
+    Repository repository(int number) {
+        String id = manifest.repositories().get(number);
+        if (id == null) {
+            throw invalid("its manifest does not name repository " + number);
+        }
+        return new Repository(repository.store(), id);
+    }
+
+    /** Passes on the entries of a shard at this restore point. All are valid. */
+    void read(Manifest.ShardSnapshot shard, Consumer<SnapshotEntry> out) {
+        SnapshotMerge.merge(entries(repository, shard.full()), entries(repository, shard.differential()), entry -> {
+            if (!EntryValidation.isValid(entry)) {
+                throw invalid("the snapshot of shard " + shard.shard() + " has an invalid entry of type "
+                        + entry.getEntryCase());
+            }
+            out.accept(entry);
+        });
+    }
+
+    FaultException invalid(String reason) {
+        return Faults.failed(
+                ErrorCode.CORRUPT,
+                "backup",
+                "Cannot use " + this + ": " + reason + ". Choose an earlier one with --at.");
+    }
+
+    private static Iterator<SnapshotEntry> entries(Repository repository, List<SnapshotPart> parts) {
+        return Iterators.transform(repository.readSnapshot(parts, SnapshotEntry.parser()), entry -> {
+            if (UnknownFields.find(entry) != null) {
+                throw Faults.failed(
+                        ErrorCode.NEWER_FORMAT,
+                        "backup",
+                        "The restore point contains data that this release does not support. Upgrade the brokers.");
+            }
+            return entry;
+        });
+    }
+
+    @Override
+    public String toString() {
+        return "restore point " + manifest.id().number() + " (" + time() + ") of repository " + repository.id();
+    }
+}

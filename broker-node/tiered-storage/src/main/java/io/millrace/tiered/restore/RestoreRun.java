@@ -1,0 +1,222 @@
+package io.millrace.tiered.restore;
+
+import com.google.common.collect.Lists;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.quota.QuotaKey;
+import io.millrace.broker.metadata.quota.QuotaSet;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.replica.RestoreEntries;
+import io.millrace.broker.metadata.restore.RestoreChanges;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.broker.metadata.routing.Route;
+import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.name.GroupName;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
+import io.millrace.common.RowGroups;
+import io.millrace.error.ErrorCode;
+import io.millrace.internal.v1.RestoreRowsCommand;
+import io.millrace.objects.format.Manifest;
+import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.ShardCommand;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+
+/**
+ * One attempt to write a restore point to this cluster. Every step is idempotent, so another attempt begins again with
+ * the first one. Blocks; used once.
+ */
+final class RestoreRun {
+    private static final long REPORT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final int GROUPS_AT_ONCE = 100;
+    private static final int QUOTAS_AT_ONCE = 500;
+
+    private final Cluster cluster;
+    private final RestorePoint point;
+    private final Translation translation;
+    private final Inventory inventory;
+    private final RestoreEntries entries;
+    private long restoredPartitions;
+    private long reportedNanos;
+
+    /** @param leads whether this broker leads the metadata */
+    record Cluster(MetadataShard metadata, ShardCommands commands, BooleanSupplier leads, LongSupplier nanos) {}
+
+    RestoreRun(Cluster cluster, RestorePoint point, Translation translation, Inventory inventory) {
+        this.cluster = cluster;
+        this.point = point;
+        this.translation = translation;
+        this.inventory = inventory;
+        this.entries =
+                new RestoreEntries(cluster.metadata(), translation.restore().getId());
+        this.reportedNanos = cluster.nanos().getAsLong();
+    }
+
+    /** @throws io.millrace.error.FaultException also FENCED if the restore was cancelled */
+    void run() {
+        boolean isWholeCluster = !translation.restore().hasTopic();
+        if (isWholeCluster) {
+            entries.addNamespaces(translation.namespaces());
+        }
+        entries.addTopics(translation.topics().stream()
+                .map(topic -> translation.restored(topic, inventory.epochBase(topic)))
+                .toList());
+        ClusterImage withTopics = runningImage();
+        try {
+            Map<ByteString, UUID> groups = forEachGroup(this::createGroup);
+            writePartitions(withTopics, groups);
+            // Only now are they Kafka groups, which expire unless they have positions.
+            var unused = forEachGroup(group -> complete(group, Objects.requireNonNull(groups.get(group.getId()))));
+            if (isWholeCluster) {
+                entries.addAccess(translation.access(runningImage().access()));
+                addQuotas();
+            }
+            entries.end(restoredPartitions, "");
+        } catch (RuntimeException e) {
+            dropIfCancelled(withTopics, e);
+            throw e;
+        }
+    }
+
+    private Map<ByteString, UUID> forEachGroup(Function<SnapshotEntry.Group, UUID> step) {
+        Map<ByteString, UUID> ids = new HashMap<>();
+        for (List<SnapshotEntry.Group> some : Lists.partition(List.copyOf(inventory.groups()), GROUPS_AT_ONCE)) {
+            List<ItemResult<UUID>> results = Parallel.each(some, step);
+            for (int i = 0; i < some.size(); i++) {
+                ids.put(some.get(i).getId(), results.get(i).get());
+            }
+            advance(0);
+        }
+        return ids;
+    }
+
+    /** Returns the id of the group with this name, which may exist already. */
+    private UUID createGroup(SnapshotEntry.Group group) {
+        QualifiedName name = translation.name(group);
+        return atHome(name, new ShardCommand.CreateGroup(name.key(), translation.derived(IdBytes.id(group.getId()))))
+                .group()
+                .id();
+    }
+
+    private UUID complete(SnapshotEntry.Group group, UUID id) {
+        SnapshotEntry.Group whole = translation.restored(group, id);
+        SnapshotEntry.Group plain =
+                whole.toBuilder().clearSubscriptions().clearPaused().build();
+        List<Message> rows = new ArrayList<>(whole.getSubscriptionsList());
+        rows.addAll(whole.getPausedList());
+        for (List<Message> some : rows.isEmpty() ? List.of(rows) : RowGroups.of(rows, RowWriter.COMMAND_BYTES)) {
+            SnapshotEntry.Group.Builder part = plain.toBuilder();
+            for (Message row : some) {
+                if (row instanceof SnapshotEntry.Subscription subscription) {
+                    part.addSubscriptions(subscription);
+                } else {
+                    part.addPaused((SnapshotEntry.PausedPartition) row);
+                }
+            }
+            var unused = atHome(
+                    translation.name(group),
+                    new ShardCommand.RestoreRows(
+                            RestoreRowsCommand.newBuilder().addGroups(part).build()));
+        }
+        return id;
+    }
+
+    private <R extends CommandResult> R atHome(QualifiedName group, ShardCommand<R> command) {
+        return cluster.commands()
+                .execute(image -> image.homeShard(group), command, GroupName.resource(group), deadline());
+    }
+
+    private void writePartitions(ClusterImage image, Map<ByteString, UUID> groups) {
+        Map<Integer, RowWriter> writers = new HashMap<>();
+        ShardCopy.Target target = new ShardCopy.Target(
+                id -> Objects.requireNonNull(image.topic(id)),
+                groups,
+                number -> image.backups()
+                        .numberOf(UUID.fromString(point.repository(number).id())),
+                shard -> writers.computeIfAbsent(
+                        shard, any -> new RowWriter(shard, cluster.commands(), cluster.nanos(), this::advance)));
+        for (Manifest.ShardSnapshot shard : point.manifest().shards()) {
+            ShardCopy copy = new ShardCopy(translation, inventory, target, shard.shard());
+            point.read(shard, copy);
+            copy.finish();
+        }
+        writers.values().forEach(RowWriter::flush);
+    }
+
+    /** Quotas come last, because the source may have exceeded them. A limit that this cluster has stays. */
+    private void addQuotas() {
+        QuotaSet known = runningImage().quotas();
+        List<Map.Entry<QuotaKey, Long>> added = point.image().quotas().limits().entrySet().stream()
+                .filter(limit -> known.limit(limit.getKey()) == null)
+                .toList();
+        for (List<Map.Entry<QuotaKey, Long>> some : Lists.partition(added, QUOTAS_AT_ONCE)) {
+            cluster.metadata()
+                    .changeQuotas(some.stream()
+                            .collect(Collectors.toMap(Map.Entry::getKey, limit -> OptionalLong.of(limit.getValue()))));
+        }
+    }
+
+    private void advance(int partitions) {
+        restoredPartitions += partitions;
+        var unused = runningImage();
+        if (cluster.nanos().getAsLong() - reportedNanos >= REPORT_NANOS) {
+            entries.report(restoredPartitions, "");
+            reportedNanos = cluster.nanos().getAsLong();
+        }
+    }
+
+    private ClusterImage runningImage() {
+        ClusterImage image = cluster.metadata().image();
+        if (!RestoreChanges.isRunning(image, entries.id())) {
+            throw Faults.failed(ErrorCode.FENCED, "backup", "The restore has ended.");
+        }
+        if (!cluster.leads().getAsBoolean()) {
+            throw Faults.failed(ErrorCode.NOT_LEADER, "shard/0", "The metadata has another leader.");
+        }
+        return image;
+    }
+
+    /** Deletes the partitions that this attempt wrote after a cancellation had deleted their topics. */
+    private void dropIfCancelled(ClusterImage withTopics, RuntimeException cause) {
+        ClusterImage now = cluster.metadata().image();
+        try {
+            for (Topic topic : withTopics.topics().all()) {
+                Topic current = now.topic(topic.id());
+                if (topic.isRestoring() && (current == null || current.state() == Topic.State.DELETING)) {
+                    topic.shards().forEach(shard -> drop(topic.id(), shard));
+                }
+            }
+        } catch (RuntimeException e) {
+            cause.addSuppressed(e);
+        }
+    }
+
+    private void drop(UUID topic, int shard) {
+        ShardCommands commands = cluster.commands();
+        for (List<UUID> left = List.of(topic); !left.isEmpty(); ) {
+            long deadline = deadline();
+            left = commands.router()
+                    .run(deadline, image -> commands.dropTopics(new Route(shard, image), List.of(topic), deadline));
+        }
+    }
+
+    private long deadline() {
+        return cluster.nanos().getAsLong() + RowWriter.TIMEOUT_NANOS;
+    }
+}
