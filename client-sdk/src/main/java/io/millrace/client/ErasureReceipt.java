@@ -9,11 +9,32 @@ import org.jspecify.annotations.Nullable;
  *
  * @param partitions the partitions that were searched
  * @param replicas the replicas of the shards that contain these partitions
+ * @param backups the copies in the object store; null if the cluster has no backups
  */
-public record ErasureReceipt(List<Partition> partitions, List<Replica> replicas) {
+public record ErasureReceipt(
+        List<Partition> partitions,
+        List<Replica> replicas,
+        @Nullable Backups backups) {
     public ErasureReceipt {
         partitions = List.copyOf(partitions);
         replicas = List.copyOf(replicas);
+    }
+
+    /** Creates the receipt of a cluster without backups. */
+    public ErasureReceipt(List<Partition> partitions, List<Replica> replicas) {
+        this(partitions, replicas, null);
+    }
+
+    /**
+     * The copies of the erased records in the object store.
+     *
+     * @param until when garbage collection is expected to have deleted them; null if unknown
+     * @param keptBy descriptions of the locks and other repositories that may keep them for longer
+     */
+    public record Backups(@Nullable Instant until, List<String> keptBy) {
+        public Backups {
+            keptBy = List.copyOf(keptBy);
+        }
     }
 
     /**
@@ -41,7 +62,7 @@ public record ErasureReceipt(List<Partition> partitions, List<Replica> replicas)
         return partitions.stream().mapToLong(Partition::records).sum();
     }
 
-    /** Returns whether the erasure is confirmed on all replicas. */
+    /** Returns whether the erasure is confirmed on all replicas. It does not consider {@link #backups}. */
     public boolean isComplete() {
         return replicas.stream().allMatch(replica -> replica.cleanAt() != null);
     }

@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import io.millrace.v1.ErasedBackups;
 import io.millrace.v1.ErasureProgress;
 import java.time.Instant;
 
@@ -28,6 +29,12 @@ final class ErasureWire {
                                 each.getShard(),
                                 each.getCleanAtMillis() == 0 ? null : Instant.ofEpochMilli(each.getCleanAtMillis()),
                                 each.getProblem()))
-                        .toList());
+                        .toList(),
+                wire.hasBackups() ? backups(wire.getBackups()) : null);
+    }
+
+    private static ErasureReceipt.Backups backups(ErasedBackups wire) {
+        return new ErasureReceipt.Backups(
+                wire.getUntilMillis() == 0 ? null : Instant.ofEpochMilli(wire.getUntilMillis()), wire.getKeptByList());
     }
 }

@@ -39,11 +39,11 @@ public final class Verification {
     public record Progress(int shardsDone, int shards, long bytesRead, double done) {}
 
     /**
-     * Corrupt data on one replica.
+     * Corrupt data on one replica, or in the object store.
      *
      * @param firstOffset with {@code lastOffset}, the extent that the broker restores from another replica
      * @param from with {@code to}, the first unreadable offset range in the extent: {@code [from, to)}
-     * @param file the segment file on that broker
+     * @param file the segment file on that broker, or the key of a pack in the object store
      * @param position the byte position in the file
      */
     public record Damage(

@@ -25,7 +25,9 @@ import picocli.CommandLine.Option;
         header = "Verify that all replicas of each shard contain the same records.",
         description = {
             "Compares the start offset, end offset and checksum of each partition across its replicas, at the same Raft log position. With --deep, each replica also"
-                    + " reads all its stored data and verifies the checksums, and the results are compared."
+                    + " reads all its stored data and verifies the checksums, and the results are compared.",
+            "With an object store, it also checks that the store has all uploaded records, and reads them with --deep. Damaged records that are"
+                    + " still on the brokers are uploaded again."
         },
         footer = {
             "",
@@ -178,7 +180,8 @@ public final class VerifyCommand extends ListingCommand {
     }
 
     private static String name(Damage damage) {
-        return "shard " + damage.shard() + " on broker " + damage.broker() + ": " + damage.topic() + "/"
+        String where = damage.file().endsWith(".pack") ? " in the object store" : " on broker " + damage.broker();
+        return "shard " + damage.shard() + where + ": " + damage.topic() + "/"
                 + damage.partition() + ", offsets " + damage.firstOffset() + " to " + damage.lastOffset()
                 + ", in " + damage.file() + " at position " + damage.position() + ": " + damage.reason();
     }

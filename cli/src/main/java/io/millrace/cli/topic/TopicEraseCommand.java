@@ -9,6 +9,8 @@ import io.millrace.client.ErasureReceipt;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.TopicPartition;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -33,7 +35,10 @@ import picocli.CommandLine.Parameters;
             "  millrace topic erase customers --partition 3 --offset 1048576 --yes",
             "",
             "An offline broker erases the records when it comes back online. In that case, the"
-                    + " receipt lists the broker and the exit code is 4. It is safe to run the command again."
+                    + " receipt lists the broker and the exit code is 4. It is safe to run the command again.",
+            "",
+            "Backups contain the records until backup.retention has passed. The exit code is also 4 if a"
+                    + " lock or another repository in the object store may keep them for longer."
         })
 final class TopicEraseCommand extends ListingCommand {
     @Parameters(paramLabel = "TOPIC", description = "Topic name.")
@@ -94,7 +99,10 @@ final class TopicEraseCommand extends ListingCommand {
         } else {
             print(receipt);
         }
-        return receipt.isComplete() ? ExitCode.OK : ExitCode.UNAVAILABLE;
+        ErasureReceipt.Backups backups = receipt.backups();
+        return receipt.isComplete() && (backups == null || backups.keptBy().isEmpty())
+                ? ExitCode.OK
+                : ExitCode.UNAVAILABLE;
     }
 
     private static double done(int some, int all) {
@@ -123,5 +131,14 @@ final class TopicEraseCommand extends ListingCommand {
                 + (receipt.isComplete()
                         ? ": removed from the files of all replicas"
                         : "; NOT YET ERASED ON ALL REPLICAS"));
+        ErasureReceipt.Backups backups = receipt.backups();
+        if (backups != null) {
+            Instant until = backups.until();
+            if (until != null) {
+                print("backups contain the records until about " + until.truncatedTo(ChronoUnit.SECONDS)
+                        + "; an administrator can delete them now with 'millrace backup prune'");
+            }
+            backups.keptBy().forEach(keeper -> print("COPIES MAY REMAIN because of " + keeper));
+        }
     }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.clean.BackupErasures.Copies;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -51,9 +52,14 @@ import org.jspecify.annotations.Nullable;
  * completed and can be deleted.
  * </ol>
  *
- * All steps can be repeated, also by another broker. Thread safe; a call blocks its thread until it ends.
+ * Copies in the object store are deleted later: see {@link BackupErasures}. All steps can be repeated, also by another broker. Thread safe; a call blocks its thread until it ends.
  */
-public record Erasures(MetadataShard metadata, ShardCommands commands, InstantSource wallClock, LongSupplier nanos) {
+public record Erasures(
+        MetadataShard metadata,
+        ShardCommands commands,
+        BackupErasures backups,
+        InstantSource wallClock,
+        LongSupplier nanos) {
 
     private static final Duration CALL = Duration.ofSeconds(30);
     private static final Duration PROGRESS_CALL = Duration.ofSeconds(5);
@@ -93,7 +99,11 @@ public record Erasures(MetadataShard metadata, ShardCommands commands, InstantSo
     /** @param cleanAtMillis 0: not clean yet, for the reason in {@code problem} */
     public record Replica(int broker, int shard, long cleanAtMillis, String problem) {}
 
-    public record Receipt(List<Erased> partitions, List<Replica> replicas) {
+    /** @param backups null: the cluster has none */
+    public record Receipt(
+            List<Erased> partitions,
+            List<Replica> replicas,
+            @Nullable Copies backups) {
         public Receipt {
             partitions = List.copyOf(partitions);
             replicas = List.copyOf(replicas);
@@ -123,12 +133,13 @@ public record Erasures(MetadataShard metadata, ShardCommands commands, InstantSo
         }
         SortedMap<Integer, Long> orders = new TreeMap<>();
         Topic now = Partitions.asOf(endReassignments(topic, listener), topic);
+        Copies copies = backups.erased(topic);
         for (int number : numbers) {
             orders.computeIfAbsent(Partitions.shardOf(now, number), shard -> order(shard, topic));
         }
         now.formerShards().forEach(former -> orders.computeIfAbsent(former, shard -> order(shard, topic)));
         Wait waiting = new Wait(topic, orders, numbers.size(), records, listener);
-        return new Receipt(erased, waiting.run());
+        return new Receipt(erased, waiting.run(), copies);
     }
 
     /**

@@ -39,11 +39,16 @@ public final class ReplicaCheck {
     private final IntFunction<Shard> shards;
     private final LongSupplier nanos;
     private final Semaphore deep = new Semaphore(DEEP_AT_ONCE);
+    private volatile BlockCheck blocks = BlockCheck.NONE;
 
     /** @param shards by id; throws SHARD_UNAVAILABLE for one that is not open here */
     public ReplicaCheck(IntFunction<Shard> shards, LongSupplier nanos) {
         this.shards = shards;
         this.nanos = nanos;
+    }
+
+    public void checkBlocksWith(BlockCheck check) {
+        blocks = check;
     }
 
     /**
@@ -75,8 +80,15 @@ public final class ReplicaCheck {
                             .map(ReplicaCheck::damaged)
                             .toList())));
             send(taken.raftIndex(), partitions, sink);
+            Reading reading = new Reading(Math.max(0, request.getBytesPerSecond()), sink);
             if (request.getDeep()) {
-                read(shard, partitions, new Reading(Math.max(0, request.getBytesPerSecond()), sink));
+                read(shard, partitions, reading);
+            }
+            if (request.getBlocks()) {
+                blocks.run(shard, partitions, request.getDeep(), reading, reading::report);
+            }
+            if (request.getDeep()) {
+                reading.tell();
             }
         } finally {
             hold.close();
@@ -152,7 +164,6 @@ public final class ReplicaCheck {
                         .build());
             }
         }
-        reading.tell();
     }
 
     /** One pass over a replica. */
@@ -178,9 +189,11 @@ public final class ReplicaCheck {
 
         @Override
         public void damaged(DamagedExtent extent) {
-            sink.take(CheckReplicaPart.newBuilder()
-                    .addDamaged(ReplicaCheck.damaged(extent))
-                    .build());
+            report(ReplicaCheck.damaged(extent));
+        }
+
+        private void report(DamagedRun run) {
+            sink.take(CheckReplicaPart.newBuilder().addDamaged(run).build());
         }
 
         private void tell() {

@@ -23,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Compares the replicas of data shards, one shard after the other. It writes an entry to the shard's log, at which each
  * replica computes its checksums. Then it requests the checksums from all replicas. The result is exact at any write
- * rate. Thread safe; a run blocks until it is complete.
+ * rate. The leader also compares the shard's blocks with the object store. Thread safe; a run blocks until it is complete.
  */
 public final class Verification {
     private static final Duration ENTRY_TIMEOUT = Duration.ofSeconds(10);
@@ -43,6 +44,7 @@ public final class Verification {
     private static final int ATTEMPTS = 3;
 
     private final Supplier<ClusterImage> image;
+    private final IntUnaryOperator leaderOf;
     private final ShardCommands commands;
     private final Replicas replicas;
     private final Executor executor;
@@ -72,15 +74,20 @@ public final class Verification {
         boolean isCancelled();
     }
 
-    /** @param executor runs one task for each replica of a shard, which blocks */
+    /**
+     * @param leaderOf returns the broker that leads a shard, as far as it is known
+     * @param executor runs one task for each replica of a shard, which blocks
+     */
     public Verification(
             Supplier<ClusterImage> image,
+            IntUnaryOperator leaderOf,
             ShardCommands commands,
             Replicas replicas,
             Executor executor,
             RandomGenerator random,
             LongSupplier nanos) {
         this.image = image;
+        this.leaderOf = leaderOf;
         this.commands = commands;
         this.replicas = replicas;
         this.executor = executor;
@@ -168,8 +175,16 @@ public final class Verification {
         }
         ShardRun run = new ShardRun(shard, totals);
         List<CompletableFuture<ReplicaAnswer>> asked = new ArrayList<>();
+        int leader = leaderOf.applyAsInt(shard.id());
+        int checker = shard.replicas().contains(leader)
+                ? leader
+                : shard.replicas().iterator().next();
+        boolean hasBlocks = !image.get().backups().repositories().isEmpty();
         for (int broker : shard.replicas()) {
-            asked.add(CompletableFuture.supplyAsync(() -> ask(broker, request, run.replica(broker)), executor));
+            CheckReplicaRequest own = request.toBuilder()
+                    .setBlocks(hasBlocks && broker == checker)
+                    .build();
+            asked.add(CompletableFuture.supplyAsync(() -> ask(broker, own, run.replica(broker)), executor));
         }
         return asked.stream().map(CompletableFuture::join).toList();
     }

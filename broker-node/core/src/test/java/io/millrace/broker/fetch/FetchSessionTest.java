@@ -26,12 +26,20 @@ import io.millrace.record.Compression;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.ShardConfig;
 import io.millrace.replication.ShardListener;
+import io.millrace.replication.extent.BlockPendingException;
+import io.millrace.replication.extent.BlockSource;
 import io.millrace.replication.local.LocalReplicatedLog;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.shard.ShardSnapshot;
+import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.tier.BlockPlan;
+import io.millrace.replication.state.tier.BlockPlans;
+import io.millrace.storage.PackId;
 import io.millrace.storage.ShardLog;
 import io.millrace.storage.file.DiskFiles;
+import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.storage.log.LogConfig;
 import io.millrace.storage.log.ShardLogs;
@@ -167,6 +175,94 @@ final class FetchSessionTest {
     @Test
     void anUnknownGroupIsLookedUpOnAReaderThread() {
         assertThat(code(onReader(fetch(0, new FetchQuery.Fence("g", 1))))).isEqualTo(ErrorCode.UNKNOWN_GROUP);
+    }
+
+    @Test
+    void aConsumerAtTheEndStaysOnTheEventLoopWithAnObjectStore() {
+        offloadFirstPartition();
+        append(0, 10);
+
+        assertThat(nextOffset(fetch(1, null))).isEqualTo(2);
+        assertThat(readers).isEmpty();
+    }
+
+    @Test
+    void aFetchOfOffloadedRecordsEndsWhenTheirBlockIsLoaded() {
+        OneBlock block = offloadFirstPartition();
+        CompletableFuture<FetchResult> result = fetch(0, null);
+        run(readers);
+        assertThat(result).as("only a timer on the loop may end the wait").isNotDone();
+
+        block.load.complete(true);
+        run(loop);
+        run(readers);
+
+        assertThat(nextOffset(result)).isEqualTo(1);
+    }
+
+    @Test
+    void aBlockThatIsNotLoadedDelaysNoOtherPart() {
+        offloadFirstPartition();
+        append(1, 10);
+        List<FetchQuery.Part> parts = IntStream.range(0, 2)
+                .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
+                .toList();
+        FetchSession session = fetches.open(
+                Caller.BROKER,
+                new FetchQuery(parts, 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED),
+                loop::add);
+        CompletableFuture<FetchSession> readable = new CompletableFuture<>();
+        session.start(() -> readable.complete(session));
+        CompletableFuture<FetchResult> result = readable.thenCompose(same -> same.read(MAX_BYTES, read -> read));
+
+        run(readers);
+
+        assertThat(result).isDone();
+        assertThat(join(result).answers())
+                .extracting(answer -> ((FetchAnswer.Records) answer).nextOffset())
+                .containsExactly(0L, 1L);
+    }
+
+    /** Appends a record to the first partition, and offloads it. */
+    private OneBlock offloadFirstPartition() {
+        append(0, 10);
+        try (ShardSnapshot snapshot = join(shard.snapshots().take(1))) {
+            Partition partition = Objects.requireNonNull(shard.table().get(new PartitionId(TOPIC, 0)));
+            BlockPlan plan = Objects.requireNonNull(BlockPlans.next(snapshot.rows(), partition, 0, Long.MAX_VALUE));
+            OneBlock source = new OneBlock(snapshot.read(plan).get(0).bytes(), new CompletableFuture<>());
+            var uploaded = plan.at(new PackId(1, 1, 1), 8);
+            shard.blocks().commit(1, List.of(uploaded));
+            assertThat(shard.blocks().evict(List.of(uploaded.block()))).isEqualTo(1);
+            shard.offloaded().readFrom(() -> source);
+            fetches.expectOffloadedRecords();
+            return source;
+        }
+    }
+
+    private record OneBlock(ByteBuffer content, CompletableFuture<Boolean> load) implements BlockSource {
+        @Override
+        public ByteBuffer bytes(ExtentRow block) {
+            if (!load.isDone()) {
+                throw new BlockPendingException(load, null);
+            }
+            return content;
+        }
+
+        @Override
+        public @Nullable ByteBuffer loaded(ExtentRow block) {
+            return load.isDone() ? content : null;
+        }
+
+        @Override
+        public @Nullable BlockPendingException request(ExtentRow block) {
+            return load.isDone() ? null : new BlockPendingException(load, null);
+        }
+
+        @Override
+        public void readAhead(List<ExtentRow> blocks) {}
+
+        @Override
+        public void release(ExtentRow block) {}
     }
 
     private long claim(UUID group, UUID member) {

@@ -1,6 +1,7 @@
 package io.millrace.broker.start;
 
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.clean.BackupErasures;
 import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.clean.OwnErasures;
 import io.millrace.broker.config.BrokerConfig;
@@ -217,8 +218,14 @@ public record CoreParts(
                 admission,
                 new QuotaAdmin(shared, quotas),
                 new Verification(
-                        view::image, toShards, role.replicaChecks(replicaCheck), checks, environment.random(), nanos),
-                new Erasures(shared, toShards, environment.time(), nanos),
+                        view::image,
+                        shard -> partitions.leader(shard).broker(),
+                        toShards,
+                        role.replicaChecks(replicaCheck),
+                        checks,
+                        environment.random(),
+                        nanos),
+                new Erasures(shared, toShards, new BackupErasures(shared), environment.time(), nanos),
                 new Management(
                         new BrokerSurvey(view::image, role.leaders(), role::isReachable, nanos),
                         host.sockets(),

@@ -2,6 +2,7 @@ package io.millrace.broker.rpc.admin;
 
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.millrace.broker.clean.BackupErasures.Copies;
 import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.clean.Erasures.Progress;
 import io.millrace.broker.clean.Erasures.Receipt;
@@ -83,6 +84,10 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
                         .setShard(each.shard())
                         .setCleanAtMillis(each.cleanAtMillis())
                         .setProblem(each.problem())));
+        Copies backups = receipt.backups();
+        if (backups != null) {
+            wire.getBackupsBuilder().setUntilMillis(backups.untilMillis()).addAllKeptBy(backups.keptBy());
+        }
         return wire.build();
     }
 

@@ -81,7 +81,7 @@ public record VerifyCalls(Verification verification, Partitions partitions, Erro
                             .setLastOffset(run.getLastOffset())
                             .setDamagedFrom(run.getFrom())
                             .setDamagedTo(run.getTo())
-                            .setFile(SegmentName.of(run.getFile()))
+                            .setFile(run.getPack().isEmpty() ? SegmentName.of(run.getFile()) : run.getPack())
                             .setPosition(run.getPosition())
                             .setReason(run.getReason())
                             .setRepaired(isRepaired)));

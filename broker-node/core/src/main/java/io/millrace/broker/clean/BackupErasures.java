@@ -1,0 +1,54 @@
+package io.millrace.broker.clean;
+
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.internal.v1.BackupCommand;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Extends erasures to the object store, whose packs are never changed, only replaced. Thread safe; calls block. */
+public final class BackupErasures {
+    private final MetadataShard metadata;
+    private volatile Supplier<Copies> copies =
+            () -> new Copies(0, List.of("the object store, for which this broker has no object-store.url"));
+
+    /**
+     * The copies of erased records in the object store.
+     *
+     * @param untilMillis when garbage collection is expected to have deleted them; 0: unknown
+     * @param keptBy what may keep them for longer, in words
+     */
+    public record Copies(long untilMillis, List<String> keptBy) {
+        public Copies {
+            keptBy = List.copyOf(keptBy);
+        }
+    }
+
+    public BackupErasures(MetadataShard metadata) {
+        this.metadata = metadata;
+    }
+
+    /** Sets what describes the copies of a record that is erased now. */
+    public void describeWith(Supplier<Copies> description) {
+        copies = description;
+    }
+
+    /**
+     * Records that the packs written so far may contain erased records of a topic. The next backups replace these packs.
+     * To be called when no shard has the records any more.
+     *
+     * @return null if the cluster has never had a backup
+     */
+    @Nullable
+    Copies erased(Topic topic) {
+        if (metadata.image().formats() < Formats.THIRD
+                || metadata.scale().confirmedImage().backups().repositories().isEmpty()) {
+            return null;
+        }
+        metadata.changeBackups(BackupCommand.newBuilder().setErasedTopic(IdBytes.of(topic.id())));
+        return copies.get();
+    }
+}

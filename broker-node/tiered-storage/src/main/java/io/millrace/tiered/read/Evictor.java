@@ -1,0 +1,243 @@
+package io.millrace.tiered.read;
+
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicConfig.Tiering;
+import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.Retention;
+import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.tier.Evictions;
+import io.millrace.storage.PackId;
+import io.millrace.storage.Rows;
+import io.millrace.storage.index.ExtentRow;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntToLongFunction;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes the local bytes of uploaded blocks, in the shards that this broker leads: those beyond the local retention, and
+ * the oldest ones while the disk of a replica is nearly full. It first checks that the store has each block. Used by one
+ * thread; the totals are for any thread.
+ */
+public final class Evictor {
+    /** The pause between two runs, unless backups are more frequent. */
+    public static final Duration INTERVAL = Duration.ofSeconds(5);
+
+    /** The time that the cleaners need to free the space of evicted blocks. Until then a disk appears just as full. */
+    private static final long CLEANING_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Evictor.class);
+    private static final int PARTITIONS_AT_ONCE = 10_000;
+    private static final int BLOCKS_AT_ONCE = 10_000;
+
+    private final Supplier<ClusterImage> image;
+    private final BooleanSupplier isUsable;
+    private final StoredBlocks store;
+    private final IntToLongFunction excessBytes;
+    private final LongSupplier nanos;
+    private final Map<Shard, LedShard> led = new HashMap<>();
+    private final AtomicLong evictedBytes = new AtomicLong();
+    private final AtomicLong droppedBlocks = new AtomicLong();
+
+    /**
+     * @param isUsable whether the cluster may rely on its repository
+     * @param excessBytes returns by how much the disk of a broker is too full; may block
+     */
+    public Evictor(
+            Supplier<ClusterImage> image,
+            BooleanSupplier isUsable,
+            StoredBlocks store,
+            IntToLongFunction excessBytes,
+            LongSupplier nanos) {
+        this.image = image;
+        this.isUsable = isUsable;
+        this.store = store;
+        this.excessBytes = excessBytes;
+        this.nanos = nanos;
+    }
+
+    /** Evicts what is due in those of the shards that this broker leads. Does not throw. */
+    public void run(List<Shard> shards) {
+        List<Shard> leading =
+                shards.stream().filter(shard -> shard.leadership().leading()).toList();
+        led.keySet().retainAll(leading);
+        Map<Integer, Long> excess = new HashMap<>();
+        for (Shard shard : leading) {
+            if (isUsable.getAsBoolean()) {
+                led.computeIfAbsent(shard, LedShard::new).run(excess);
+            }
+        }
+    }
+
+    public long evictedBytes() {
+        return evictedBytes.get();
+    }
+
+    /** Returns how many blocks were missing in the store when they were to be evicted. */
+    public long droppedBlocks() {
+        return droppedBlocks.get();
+    }
+
+    private Tiering settings(UUID id) {
+        Topic topic = image.get().topic(id);
+        return Tiering.effective(topic == null ? Map.of() : topic.config());
+    }
+
+    private static boolean hasLimit(Tiering settings) {
+        return settings.localMillis() != Retention.UNLIMITED || settings.localBytes() != Retention.UNLIMITED;
+    }
+
+    private final class LedShard {
+        private final Shard shard;
+        private Iterator<Partition> round = List.<Partition>of().iterator();
+        private long cleanedAt = nanos.getAsLong();
+        private String trouble = "";
+
+        LedShard(Shard shard) {
+            this.shard = shard;
+        }
+
+        /** @param excess of the brokers that were queried in this run */
+        void run(Map<Integer, Long> excess) {
+            try {
+                if (nanos.getAsLong() - cleanedAt >= 0) {
+                    evictOldest(share(excess));
+                }
+                // An eviction would make a deep verification inconclusive.
+                if (!shard.starts().isHeld()) {
+                    evict(beyondRetention());
+                }
+                trouble = "";
+            } catch (RuntimeException e) {
+                String reason = String.valueOf(e.getMessage());
+                if (!reason.equals(trouble)) {
+                    LOG.warn("Failed to offload records of shard {}; will retry: {}", shard.id(), reason);
+                }
+                trouble = reason;
+            }
+        }
+
+        /** Returns the bytes that this shard has to free. The shards of a broker divide its excess equally. */
+        private long share(Map<Integer, Long> excess) {
+            Map<Integer, ShardEntry> all = image.get().shards();
+            ShardEntry entry = all.get(shard.id());
+            long most = 0;
+            for (int broker : entry == null ? List.<Integer>of() : entry.replicas()) {
+                long bytes = excess.computeIfAbsent(broker, excessBytes::applyAsLong);
+                if (bytes > 0) {
+                    long shards = all.values().stream()
+                            .filter(one -> one.kind() == ShardEntry.Kind.DATA
+                                    && one.replicas().contains(broker))
+                            .count();
+                    most = Math.max(most, bytes / Math.max(1, shards) + 1);
+                }
+            }
+            return most;
+        }
+
+        private void evictOldest(long bytes) {
+            long total = 0;
+            while (total < bytes && isUsable.getAsBoolean()) {
+                long wanted = bytes - total;
+                long evicted = evict(shard.tiers()
+                        .read(rows -> Evictions.oldest(
+                                rows, shard.table().written(topic -> true).toList(), wanted, BLOCKS_AT_ONCE)));
+                if (evicted == 0) {
+                    break;
+                }
+                total += evicted;
+            }
+            if (total > 0) {
+                cleanedAt = nanos.getAsLong() + CLEANING_NANOS;
+                LOG.info(
+                        "Offloaded {} bytes of shard {}, because the disk of a replica is nearly full",
+                        total,
+                        shard.id());
+            }
+        }
+
+        /** Checks the next partitions of a round through all that have a local retention. */
+        private List<ExtentRow> beyondRetention() {
+            if (!round.hasNext()) {
+                round = shard.table()
+                        .written(topic -> hasLimit(settings(topic)))
+                        .iterator();
+            }
+            return !round.hasNext() ? List.of() : shard.tiers().read(this::beyondRetention);
+        }
+
+        private List<ExtentRow> beyondRetention(Rows rows) {
+            long now = shard.time().nowMillis();
+            Map<UUID, Tiering> limits = new HashMap<>();
+            List<ExtentRow> blocks = new ArrayList<>();
+            for (int i = 0; i < PARTITIONS_AT_ONCE && blocks.size() < BLOCKS_AT_ONCE && round.hasNext(); i++) {
+                Partition partition = PartitionRow.get(rows, round.next().handle());
+                // An eviction would cancel a reassignment.
+                if (partition != null && !image.get().layout().isReassigning(partition.id())) {
+                    Tiering limit = limits.computeIfAbsent(partition.id().topic(), Evictor.this::settings);
+                    blocks.addAll(Evictions.beyondRetention(
+                            rows,
+                            partition,
+                            limit.localMillis() == Retention.UNLIMITED ? Long.MIN_VALUE : now - limit.localMillis(),
+                            limit.localBytes() == Retention.UNLIMITED ? Long.MAX_VALUE : limit.localBytes(),
+                            BLOCKS_AT_ONCE - blocks.size()));
+                }
+            }
+            return blocks;
+        }
+
+        /** Evicts blocks, and has those that the store lacks uploaded again. Returns the bytes of the evicted ones. */
+        private long evict(List<ExtentRow> blocks) {
+            if (blocks.isEmpty()) {
+                return 0;
+            }
+            blocks.stream()
+                    .map(block -> block.location().pack().repository())
+                    .distinct()
+                    .forEach(number -> store.repositories().apply(number).requireExists());
+            Map<PackId, Long> sizes = new HashMap<>();
+            Map<Boolean, List<ExtentRow>> isStored = blocks.stream()
+                    .collect(Collectors.partitioningBy(block ->
+                            sizes.computeIfAbsent(block.location().pack(), store::size) >= StoredBlocks.end(block)));
+            drop(Objects.requireNonNull(isStored.get(false)));
+            List<ExtentRow> stored = Objects.requireNonNull(isStored.get(true));
+            int evicted = isUsable.getAsBoolean() ? shard.blocks().evict(stored) : 0;
+            long bytes = (evicted == stored.size()
+                            ? stored.stream()
+                            : stored.stream().filter(shard.tiers()::isOffloaded))
+                    .mapToLong(ExtentRow::length)
+                    .sum();
+            evictedBytes.addAndGet(bytes);
+            return bytes;
+        }
+
+        private void drop(List<ExtentRow> missing) {
+            int dropped = shard.blocks().drop(missing);
+            if (dropped > 0) {
+                droppedBlocks.addAndGet(dropped);
+                LOG.warn(
+                        "{} blocks of shard {} are missing in the object store, for example in {}. Their records are still"
+                                + " local, and the next backup uploads them again. Check the lifecycle rules of the bucket",
+                        dropped,
+                        shard.id(),
+                        store.key(missing.get(0).location().pack()));
+            }
+        }
+    }
+}

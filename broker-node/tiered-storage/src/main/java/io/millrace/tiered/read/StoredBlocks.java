@@ -1,0 +1,88 @@
+package io.millrace.tiered.read;
+
+import io.millrace.objects.format.ObjectId;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.replication.extent.ExtentReader;
+import io.millrace.replication.extent.ExtentReader.Damage;
+import io.millrace.storage.PackId;
+import io.millrace.storage.index.ExtentRow;
+import java.nio.ByteBuffer;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the blocks that rows name in the object store. Thread safe. Calls block, and throw if the store cannot be read;
+ * a missing or damaged pack is a result.
+ *
+ * @param repositories by their number in the cluster
+ */
+public record StoredBlocks(IntFunction<Repository> repositories) {
+    /**
+     * What the store has of a block.
+     *
+     * @param bytes null: the pack is missing or too short
+     * @param damage the first unreadable range; null: the block is sound
+     */
+    record Content(@Nullable ByteBuffer bytes, @Nullable Damage damage) {}
+
+    /** Reads and verifies a block. Damage counts only if a second read confirms it. */
+    Content read(ExtentRow block) {
+        Content first = readOnce(block);
+        return first.damage() == null ? first : readOnce(block);
+    }
+
+    private Content readOnce(ExtentRow block) {
+        PackId pack = block.location().pack();
+        try {
+            ByteBuffer bytes = ByteBuffer.wrap(
+                    repository(pack).readPack(id(pack), block.location().position(), block.length()));
+            return new Content(bytes, ExtentReader.firstDamage(bytes, block));
+        } catch (ObjectStoreException e) {
+            if (!e.isLoss()) {
+                throw e;
+            }
+            return new Content(null, lost(block, String.valueOf(e.getMessage())));
+        }
+    }
+
+    /** Returns the size of a pack; -1: it is missing. */
+    long size(PackId pack) {
+        return repository(pack).packSize(id(pack)).orElse(-1);
+    }
+
+    /** Returns why the index of a pack cannot be read; null: it can. */
+    @Nullable
+    String indexDamage(PackId pack) {
+        try {
+            repository(pack).packIndex(id(pack));
+            return null;
+        } catch (ObjectStoreException e) {
+            if (!e.isLoss()) {
+                throw e;
+            }
+            return e.getMessage();
+        }
+    }
+
+    String key(PackId pack) {
+        return repository(pack).packKey(id(pack));
+    }
+
+    /** Returns the size that a pack needs to contain a block. */
+    static long end(ExtentRow block) {
+        return (long) block.location().position() + block.length();
+    }
+
+    static Damage lost(ExtentRow block, String reason) {
+        return new Damage(block.baseOffset(), block.lastOffset() + 1, 0, reason);
+    }
+
+    private Repository repository(PackId pack) {
+        return repositories.apply(pack.repository());
+    }
+
+    private static ObjectId id(PackId pack) {
+        return new ObjectId(pack.backup(), pack.random());
+    }
+}
