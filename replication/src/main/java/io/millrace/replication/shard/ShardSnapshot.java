@@ -8,10 +8,8 @@ import io.millrace.replication.extent.StoredExtents;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.row.FencedRow;
-import io.millrace.replication.state.row.PartitionRow;
-import io.millrace.replication.state.row.ReassignmentRow;
 import io.millrace.replication.state.row.ShardRow;
+import io.millrace.replication.state.snapshot.ShardExport;
 import io.millrace.replication.state.tier.BlockPlan;
 import io.millrace.storage.AppliedMark;
 import io.millrace.storage.PartitionIndex;
@@ -78,15 +76,7 @@ public final class ShardSnapshot implements AutoCloseable {
      * metadata of the same instant shows which shard's version counts.
      */
     public List<Partition> partitions() {
-        return shard.reading(() -> {
-            List<Partition> all = new ArrayList<>(PartitionRow.all(view));
-            if (ReassignmentRow.get(view).isInCutover()) {
-                FencedRow.first(view, Integer.MAX_VALUE).stream()
-                        .filter(FencedRow::isComplete)
-                        .forEach(fenced -> all.add(fenced.partition()));
-            }
-            return all;
-        });
+        return shard.reading(() -> ShardExport.partitions(view));
     }
 
     /**

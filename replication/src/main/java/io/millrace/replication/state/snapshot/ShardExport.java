@@ -141,7 +141,7 @@ public record ShardExport(Rows view, Map<Integer, List<ExtentRow>> uploaded) {
     }
 
     /** Returns the partitions of a snapshot, in its order. During a cutover, either shard may be the owner. */
-    private static List<Partition> partitions(Rows view) {
+    public static List<Partition> partitions(Rows view) {
         Stream<Partition> fenced = ReassignmentRow.get(view).isInCutover()
                 ? FencedRow.first(view, Integer.MAX_VALUE).stream()
                         .filter(FencedRow::isComplete)
