@@ -38,6 +38,13 @@ public final class TestBatches {
         return batch;
     }
 
+    /** Returns a batch with one record. */
+    public static ByteBuffer keyed(String key, String value) {
+        BatchBuilder builder = new BatchBuilder(256);
+        builder.append(1000, key.getBytes(StandardCharsets.UTF_8), value.getBytes(StandardCharsets.UTF_8));
+        return builder.build(Compression.NONE);
+    }
+
     public static ByteBuffer ofBytes(int valueBytes) {
         BatchBuilder builder = new BatchBuilder(valueBytes + 100);
         builder.append(1000, null, new byte[valueBytes]);

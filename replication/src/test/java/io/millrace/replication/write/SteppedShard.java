@@ -45,7 +45,7 @@ public final class SteppedShard {
     public final MemoryPartitionIndex index = new MemoryPartitionIndex();
     public final Shard shard;
     private final List<ByteBuffer> payloads = new ArrayList<>();
-    private final WriteQueue queue = new WriteQueue(Long.MAX_VALUE, Integer.MAX_VALUE, () -> 0);
+    private final WriteQueue queue;
     private final Deque<InFlight> inFlight = new ArrayDeque<>();
     private final AppliedReads applied;
     private final EntryAssembler assembler;
@@ -60,6 +60,7 @@ public final class SteppedShard {
     /** @param results receives the result of each applied command, also if its caller does not */
     public SteppedShard(int id, ManualTime time, Consumer<CommandResult> results) {
         this.results = results;
+        queue = new WriteQueue(Long.MAX_VALUE, Integer.MAX_VALUE, time);
         shard = new Shard(id, log(), index, ShardConfig.DEFAULT, Time.of(time, time), time, ShardListener.NONE);
         applied = new AppliedReads(shard.table(), index);
         assembler = new EntryAssembler(ShardConfig.DEFAULT, applied, applied::rows);
@@ -84,7 +85,11 @@ public final class SteppedShard {
     }
 
     private void submit(WriteRequest request) {
-        assertThat(queue.offer(request)).isNull();
+        Fault refusal = queue.offer(request);
+        if (refusal != null) {
+            assertThat(request).isInstanceOf(WriteRequest.Scheduled.class);
+            request.fail(refusal);
+        }
         if (isImmediate) {
             drain();
         }
@@ -106,15 +111,20 @@ public final class SteppedShard {
     }
 
     public void drain() {
-        while (queue.size() > 0 || !inFlight.isEmpty()) {
+        while (hasNext() || !inFlight.isEmpty()) {
             propose();
             apply();
         }
     }
 
+    private boolean hasNext() {
+        var unused = queue.admitSnapshot();
+        return queue.hasNext();
+    }
+
     /** Puts the queued requests into an entry, unless too many are in flight. */
     public void propose() {
-        if (queue.size() > 0 && inFlight.size() < MAX_IN_FLIGHT) {
+        if (hasNext() && inFlight.size() < MAX_IN_FLIGHT) {
             EntryDraft entry = new EntryDraft(term, 0, clock.stamp());
             var unused = assembler.fill(
                     entry, queue, inFlight.isEmpty() ? null : inFlight.getLast().entry());

@@ -1,0 +1,25 @@
+package io.millrace.replication.tier;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.replication.tier.BackupModel.Progress;
+import io.millrace.testing.Seeds;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class BackupModelTest {
+    @Seeds(20)
+    void backupsKeepTheirInvariants(long seed) {
+        var unused = BackupModel.run(seed);
+    }
+
+    @Test
+    void theModelMakesProgress() {
+        List<Progress> runs = LongStream.range(0, 10).mapToObj(BackupModel::run).toList();
+        assertThat(runs.stream().mapToInt(Progress::restorePoints).sum()).isGreaterThan(20);
+        assertThat(runs.stream().mapToInt(Progress::moves).sum()).isGreaterThan(5);
+        assertThat(runs.stream().mapToInt(Progress::blockChanges).sum()).isGreaterThan(500);
+        assertThat(runs.stream().mapToInt(Progress::deletedPacks).sum()).isGreaterThan(20);
+    }
+}

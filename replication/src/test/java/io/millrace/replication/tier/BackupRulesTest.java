@@ -1,0 +1,47 @@
+package io.millrace.replication.tier;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.testing.FullStage;
+import io.millrace.testing.Mutant;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Shows that the model detects faults: without any one of these rules, a seed fails in the expected way. */
+@FullStage
+class BackupRulesTest {
+    private static final int MAX_SEEDS = 1_000;
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {
+                "writes wait | CAUSE | write/WriteQueue | first.queuedNanos() - snapshot.earliestNanos() >= 0 | false",
+                "a missed interval | CAUSE | write/WriteQueue | nanoTime.getAsLong() - snapshot.earliestNanos() >= 0 | false",
+                "a snapshot ends its entry | CAUSE | write/EntryAssembler | instanceof TakeSnapshot) | == null)",
+                "fenced partitions are saved | CAUSE | state/snapshot/ShardExport | ReassignmentRow.get(view).isInCutover() | false",
+                "number of the backup | DELETED | state/command/TieringCommands | command.backup() != last | false",
+                "lock | LOCKED | tier/ModelStore | locks.add(chosen) | {}",
+                "digest | ERASED | state/command/BlockChanges | ExtentRows.digest(extents) != uploaded.seen() | false",
+                "a replacement drops blocks | ERASED | state/row/BlockRows | block -> dropUploaded(rows, block) | block -> {}",
+                "last stable offset | STABLE | state/command/BlockChanges | block.lastOffset() >= partition.lastStableOffset() | false"
+            })
+    void aSeedFailsWithout(
+            String rule, String violation, String type, String text, String replacement, @TempDir Path directory)
+            throws Exception {
+        String file =
+                "src/" + (type.contains("Model") ? "test" : "main") + "/java/io/millrace/replication/" + type + ".java";
+        try (Mutant mutant = Mutant.compile(List.of(new Mutant.Edit(file, text, replacement)), directory)) {
+            long seed = 0;
+            while (!mutant.failure(BackupModel.class, seed).startsWith(violation)) {
+                assertThat(++seed).as("seeds that pass without the rule").isLessThan(MAX_SEEDS);
+            }
+            System.out.println("Without the rule '" + rule + "', seed " + seed + " fails");
+            assertThat(BackupModel.failure(seed)).isEmpty();
+        }
+    }
+}

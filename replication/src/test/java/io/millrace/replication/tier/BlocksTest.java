@@ -1,0 +1,436 @@
+package io.millrace.replication.tier;
+
+import static io.millrace.replication.ShardRig.P0;
+import static io.millrace.replication.ShardRig.faultOf;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.millrace.error.ErrorCode;
+import io.millrace.replication.Isolation;
+import io.millrace.replication.TestBatches;
+import io.millrace.replication.shard.ShardSnapshot;
+import io.millrace.replication.state.EntryHeader;
+import io.millrace.replication.state.NewBatch;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.ShardCommand.CreatePartitions;
+import io.millrace.replication.state.ShardCommand.DropPartitions;
+import io.millrace.replication.state.ShardCommand.NewPartition;
+import io.millrace.replication.state.ShardCommand.PartitionsDropped;
+import io.millrace.replication.state.ShardCommand.TrimPartition;
+import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.codec.HeaderCodec;
+import io.millrace.replication.state.command.CommandTypes;
+import io.millrace.replication.state.row.BlockRows;
+import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.row.RowBytes;
+import io.millrace.replication.state.row.TiersRow;
+import io.millrace.replication.state.tier.BlockPlan;
+import io.millrace.replication.state.tier.BlockPlans;
+import io.millrace.replication.state.tier.TieringCommand;
+import io.millrace.replication.state.tier.TieringCommand.BlocksChanged;
+import io.millrace.replication.state.tier.TieringCommand.CommitBlocks;
+import io.millrace.replication.state.tier.TieringCommand.DropBlocks;
+import io.millrace.replication.state.tier.TieringCommand.EvictBlocks;
+import io.millrace.replication.state.tier.TieringCommand.NewBlock;
+import io.millrace.replication.state.tier.TieringCommand.TakeSnapshot;
+import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
+import io.millrace.replication.write.SteppedShard;
+import io.millrace.storage.BlockLocation;
+import io.millrace.storage.Family;
+import io.millrace.storage.PackId;
+import io.millrace.storage.PartitionIndex;
+import io.millrace.storage.Rows;
+import io.millrace.storage.index.ExtentRow;
+import io.millrace.testing.ManualTime;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The rows and commands of blocks. {@link BackupModel} covers how they interleave. */
+class BlocksTest {
+    private static final Path GOLDEN = Path.of("src/test/resources/golden/blocks.txt");
+    private static final HexFormat HEX = HexFormat.of();
+    private static final long ANY_SPAN = Long.MAX_VALUE;
+
+    private final ManualTime time = new ManualTime();
+    private final MemoryPacks store = new MemoryPacks();
+    private final SteppedShard rig = shard(1);
+    private long backup;
+
+    private SteppedShard shard(int id) {
+        SteppedShard made = new SteppedShard(id, time, result -> {});
+        made.lead(0);
+        made.shard.offloaded().readFrom(() -> store);
+        return made;
+    }
+
+    @BeforeEach
+    void createPartition() {
+        rig.execute(new CreatePartitions(List.of(new NewPartition(P0, 0, 0))));
+    }
+
+    @AfterEach
+    void checkRows() {
+        try (PartitionIndex.View view = rig.index.view()) {
+            PartitionRow.all(view).forEach(partition -> BlockInvariants.check(view, partition));
+        }
+    }
+
+    private void append(ByteBuffer batch) {
+        rig.immediately(() -> rig.shard.append(P0, batch, 0)).join();
+    }
+
+    private void append(String... keys) {
+        Stream.of(keys).forEach(key -> append(TestBatches.keyed(key, key)));
+    }
+
+    private <T> T read(BiFunction<Rows, Partition, T> query) {
+        try (PartitionIndex.View view = rig.index.view()) {
+            return query.apply(view, Objects.requireNonNull(PartitionRow.find(view, P0)));
+        }
+    }
+
+    /** Takes the next snapshot, and stores the blocks of some plans. */
+    private List<NewBlock> upload(BiFunction<Rows, Partition, List<BlockPlan>> planner) {
+        try (ShardSnapshot snapshot =
+                rig.immediately(() -> rig.shard.snapshots().take(++backup)).join()) {
+            List<BlockPlan> plans =
+                    planner.apply(snapshot.rows(), snapshot.partitions().get(0));
+            return store.put(store.pack(
+                    backup,
+                    plans.stream().flatMap(plan -> snapshot.read(plan).stream()).toList()));
+        }
+    }
+
+    private List<NewBlock> upload() {
+        return upload((rows, partition) -> MemoryPacks.plans(rows, partition, ANY_SPAN));
+    }
+
+    private int commit(List<NewBlock> blocks) {
+        return rig.immediately(() -> rig.shard.blocks().commit(backup, blocks));
+    }
+
+    private void backUp(String... keys) {
+        append(keys);
+        assertThat(commit(upload())).isPositive();
+    }
+
+    private int merge(long maxSpanMillis) {
+        return commit(upload((rows, partition) -> BlockPlans.merges(rows, partition, maxSpanMillis)));
+    }
+
+    private List<ExtentRow> blocks() {
+        return read(BlockRows::all);
+    }
+
+    private int evict(List<ExtentRow> blocks) {
+        return rig.immediately(() -> rig.shard.blocks().evict(blocks));
+    }
+
+    private List<String> values() {
+        return rig.values(P0, Isolation.COMMITTED, 1 << 20);
+    }
+
+    private List<Integer> extentsOfPlans(long maxSpanMillis) {
+        return read((rows, partition) -> MemoryPacks.plans(rows, partition, maxSpanMillis)).stream()
+                .map(plan -> plan.extents().size())
+                .toList();
+    }
+
+    @Test
+    void anEvictedBlockHasTheSameBytesAndKeepsNoFile() {
+        backUp("a", "b", "c");
+        ByteBuffer local = rig.shard.read(P0, 0, 1 << 20).batches();
+        assertThat(read(BlockRows::firstNotUploaded)).isEqualTo(3);
+        assertThat(read(BlockRows::firstLocal)).isZero();
+        assertThat(upload()).isEmpty();
+
+        assertThat(evict(blocks())).isOne();
+        assertThat(rig.index.liveBytes()).isEmpty();
+        assertThat(read(BlockRows::firstLocal)).isEqualTo(3);
+        assertThat(rig.shard.read(P0, 0, 1 << 20).batches()).isEqualTo(local);
+        assertThat(evict(blocks())).as("a repetition").isZero();
+        append("d");
+        assertThat(values()).containsExactly("a", "b", "c", "d");
+    }
+
+    @Test
+    void aBlockIsBoundedInBytesTimeAndLeaderEpoch() {
+        IntStream.of(1_500_000, 1_500_000, 1_500_000, 5_000_000, 10)
+                .mapToObj(TestBatches::ofBytes)
+                .forEach(this::append);
+        time.advance(Duration.ofSeconds(2));
+        append("late");
+        rig.lead(1);
+        append("next leader");
+        assertThat(extentsOfPlans(ANY_SPAN)).containsExactly(2, 1, 1, 2, 1);
+        assertThat(extentsOfPlans(1_000)).containsExactly(2, 1, 1, 1, 1, 1);
+    }
+
+    @Test
+    void oneApplyTouchesABoundedNumberOfExtents() {
+        IntStream.range(0, BlockPlan.MAX_EXTENTS + 1).forEach(i -> append("k"));
+        assertThat(extentsOfPlans(ANY_SPAN)).containsExactly(BlockPlan.MAX_EXTENTS, 1);
+        List<NewBlock> blocks = upload();
+        assertThat(rig.execute(new CommitBlocks(backup, blocks))).isEqualTo(new BlocksChanged(1, 1, false));
+        assertThat(commit(blocks)).isEqualTo(2);
+        assertThat(evict(blocks())).isEqualTo(2);
+    }
+
+    @Test
+    void moreBlocksThanOneEntryHoldsAreCommittedAndEvicted() {
+        for (int i = 0; i < 1_200; i++) {
+            append("k");
+            time.advance(Duration.ofMillis(1));
+        }
+        assertThat(commit(upload((rows, partition) -> MemoryPacks.plans(rows, partition, 0))))
+                .isEqualTo(1_200);
+        assertThat(evict(blocks())).isEqualTo(1_200);
+        TiersRow tiers = read((rows, partition) -> TiersRow.get(rows, 1));
+        assertThat(tiers).isEqualTo(new TiersRow(1_200, 1_200, rig.status(P0).bytes()));
+    }
+
+    @Test
+    void theLargestCommandFitsItsEstimate() {
+        BlockLocation location =
+                new BlockLocation(new PackId(Integer.MAX_VALUE, Long.MAX_VALUE, -1), Integer.MAX_VALUE, 9);
+        ExtentRow block = ExtentRow.ofBlock(
+                -1,
+                Long.MAX_VALUE,
+                Long.MAX_VALUE,
+                location,
+                Integer.MAX_VALUE,
+                Integer.MAX_VALUE,
+                Integer.MAX_VALUE,
+                Long.MAX_VALUE,
+                Long.MAX_VALUE);
+        CommitBlocks command = new CommitBlocks(
+                Long.MAX_VALUE, Collections.nCopies(TieringCommand.MAX_BLOCKS, new NewBlock(block, -1)));
+        assertThat(CommandTypes.encode(command).getSerializedSize()).isLessThan(command.extraHeaderBytes());
+    }
+
+    @Test
+    void gapsAndTrimmedRecordsOfABlockCountOnceItIsEvicted() {
+        append("a", "b", "c", "d");
+        rig.erase(P0, "d");
+        append("e");
+        assertThat(commit(upload())).isOne();
+        assertThat(blocks().get(0).batches()).isEqualTo(5);
+        backUp("f", "g");
+        rig.execute(new TrimPartition(P0, 6));
+        assertThat(blocks()).hasSize(1);
+        assertThat(evict(blocks())).isOne();
+        assertThat(rig.status(P0).bytes()).isEqualTo(blocks().get(0).length());
+        assertThat(rig.status(P0).records()).isOne();
+    }
+
+    @Test
+    void aBlockIsSkippedIfItsExtentsHaveChanged() {
+        append("a", "b", "c");
+        List<NewBlock> stale = upload();
+        rig.erase(P0, "b");
+        assertThat(commit(stale)).isZero();
+        assertThat(blocks()).isEmpty();
+    }
+
+    @Test
+    void aBlockDoesNotReplaceALargerOne() {
+        append("a");
+        List<NewBlock> smaller = upload();
+        backup--;
+        backUp("b");
+        assertThat(commit(smaller)).isZero();
+        assertThat(read(BlockRows::firstNotUploaded)).isEqualTo(2);
+    }
+
+    @Test
+    void aLaterSnapshotEndsTheUploadsOfAnEarlierBackup() {
+        append("a");
+        List<NewBlock> late = upload();
+        rig.execute(new TakeSnapshot(2, 99));
+        assertThatThrownBy(() -> commit(late)).hasMessageContaining("backup 1 is not current");
+        assertThat(faultOf(rig.immediately(() -> rig.shard.snapshots().take(1))).code())
+                .isEqualTo(ErrorCode.FENCED);
+        assertThat(rig.shard.snapshots().oldestOpen()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void anOpenTransactionIsUploadedButNotEvicted() {
+        NewBatch open = new NewBatch(P0, TestBatches.transactional(5, 0, 0, "k", "aborted"), NewBatch.ANY_END);
+        rig.immediately(() -> rig.shard.append(open.in(new TransactionTag("t", 1)), 0))
+                .join();
+        backUp("plain");
+        assertThat(evict(blocks())).isZero();
+        rig.execute(new WriteMarkers(5, 1, false, List.of(P0)));
+        assertThat(evict(blocks())).isOne();
+        assertThat(values()).containsExactly("plain");
+    }
+
+    @Test
+    void aDroppedBlockIsUploadedAgainAndNotEvicted() {
+        backUp("a");
+        backUp("b");
+        backUp("c");
+        List<ExtentRow> dropped = blocks().subList(1, 2);
+        assertThat(rig.immediately(() -> rig.shard.blocks().drop(dropped))).isOne();
+        assertThat(read(BlockRows::firstNotUploaded)).isOne();
+        assertThat(commit(upload())).isOne();
+        assertThat(read(BlockRows::firstNotUploaded)).isEqualTo(3);
+        assertThat(evict(dropped)).isZero();
+    }
+
+    @Test
+    void compactionMakesBlocksLocalUntilTheNextBackup() {
+        backUp("a", "b");
+        evict(blocks());
+        backUp("a", "c");
+        append("c");
+        rig.compact(P0);
+        checkRows();
+        assertThat(blocks()).isEmpty();
+        commit(upload());
+        evict(blocks());
+        assertThat(rig.index.liveBytes()).isEmpty();
+        assertThat(values()).containsExactly("b", "a", "c");
+    }
+
+    @Test
+    void smallBlocksAreMergedWhereverTheirExtentsAre() {
+        List<String> keys = IntStream.range(0, 33).mapToObj(i -> "k" + i).toList();
+        for (String key : keys) {
+            backUp(key);
+            time.advance(Duration.ofSeconds(1));
+        }
+        evict(blocks().subList(0, 17));
+        assertThat(merge(29_000)).as("the appends are too far apart").isZero();
+        long changed = rig.shard.snapshots().changedIndex();
+        assertThat(merge(ANY_SPAN)).isEqualTo(2);
+        assertThat(rig.shard.snapshots().changedIndex()).isGreaterThan(changed);
+        assertThat(blocks()).extracting(block -> block.location().level()).containsExactly(1, 0, 1);
+        assertThat(read(BlockRows::firstLocal)).isEqualTo(17);
+        assertThat(evict(blocks())).isOne();
+        assertThat(values()).isEqualTo(keys);
+    }
+
+    @Test
+    void blocksAreNotMergedAcrossAnExtentWithoutABlock() {
+        IntStream.range(0, 17).forEach(i -> backUp("k"));
+        rig.execute(new DropBlocks(blocks().subList(8, 9)));
+        assertThat(merge(ANY_SPAN)).isZero();
+    }
+
+    @Test
+    void aCopyReplacesItsBlockUnlessThatIsLost() {
+        backUp("a");
+        backUp("b");
+        backUp("c");
+        List<ExtentRow> old = blocks();
+        evict(old.subList(0, 2));
+        old.subList(1, 3).forEach(block -> store.packs.remove(block.location().pack()));
+        assertThat(commit(upload((rows, partition) -> old.stream()
+                        .map(block -> BlockPlans.copy(rows, partition, block))
+                        .toList())))
+                .isEqualTo(2);
+        assertThat(blocks())
+                .extracting(block -> block.location().pack().backup())
+                .containsExactly(4L, 2L, 4L);
+    }
+
+    @Test
+    void aDeletedTopicLeavesNoRow() {
+        IntStream.range(0, 4).forEach(i -> backUp("k", "k"));
+        evict(blocks().subList(0, 2));
+        while (((PartitionsDropped) rig.execute(new DropPartitions(P0.topic(), 1))).more()) {
+            checkRows();
+        }
+        assertThat(rows(Family.PARTITIONS, "")).isEmpty();
+    }
+
+    @Test
+    void aReassignmentMovesBlocksWithoutReadingThem() {
+        backUp("a");
+        backUp("b");
+        evict(blocks().subList(0, 1));
+        append("c");
+        SteppedShard target = shard(2);
+        ModelReassignment move = new ModelReassignment(7, List.of(P0), rig, target, () -> {});
+        while (move.step()) {
+            rig.drain();
+            target.drain();
+        }
+        assertThat(store.reads).isZero();
+        assertThat(rows(Family.PARTITIONS, "B")).isEmpty();
+        assertThat(rows(Family.PARTITIONS, "T")).isEmpty();
+        try (PartitionIndex.View view = target.index.view()) {
+            Partition moved = PartitionRow.all(view).get(0);
+            BlockInvariants.check(view, moved);
+            assertThat(BlockRows.firstLocal(view, moved)).isOne();
+            assertThat(BlockRows.firstNotUploaded(view, moved)).isEqualTo(2);
+        }
+        assertThat(target.values(P0, Isolation.COMMITTED, 1 << 20)).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void anInvalidBlockIsAnUnknownEntry() {
+        var empty = io.millrace.internal.v1.ShardCommand.newBuilder();
+        empty.getEvictBlocksBuilder().addBlocksBuilder();
+        assertThatThrownBy(() -> CommandTypes.decode(empty.build())).isInstanceOf(UnknownEntryException.class);
+    }
+
+    /** A released line of the golden file never changes. */
+    @Test
+    void bytesAreThoseOfTheGoldenFile() throws IOException {
+        backUp("a", "b");
+        append("c");
+        List<NewBlock> second = upload();
+        commit(second);
+        List<ExtentRow> first = blocks().subList(0, 1);
+        evict(first);
+        EntryHeader header = new EntryHeader(
+                9,
+                List.of(),
+                List.of(
+                        new CommitBlocks(2, second),
+                        new EvictBlocks(first),
+                        new DropBlocks(first),
+                        new TakeSnapshot(3, 4)));
+        assertThat(HeaderCodec.decode(HeaderCodec.encode(header))).isEqualTo(header);
+
+        List<String> lines = new ArrayList<>(List.of("entry " + HEX.formatHex(HeaderCodec.encode(header))));
+        lines.addAll(rows(Family.EXTENTS, ""));
+        lines.addAll(rows(Family.PARTITIONS, "B"));
+        lines.addAll(rows(Family.PARTITIONS, "T"));
+        lines.addAll(rows(Family.META, "state.backup"));
+        if (Boolean.getBoolean("millrace.rewrite")) {
+            Files.write(GOLDEN, lines);
+        }
+        assertThat(lines).isEqualTo(Files.readAllLines(GOLDEN));
+    }
+
+    private List<String> rows(Family family, String prefix) {
+        List<String> lines = new ArrayList<>();
+        try (PartitionIndex.View view = rig.index.view()) {
+            view.scan(
+                    family,
+                    RowBytes.utf8(prefix),
+                    RowBytes.utf8(prefix + "~"),
+                    (key, value) ->
+                            lines.add(family.columnFamily() + " " + HEX.formatHex(key) + " " + HEX.formatHex(value)));
+        }
+        return lines;
+    }
+}
