@@ -4,7 +4,6 @@ import io.millrace.objects.s3.S3Settings;
 import io.millrace.objects.s3.S3Store;
 import io.millrace.objects.store.DirectoryStore;
 import io.millrace.objects.store.ObjectStore;
-import io.millrace.text.Quote;
 import java.nio.file.Path;
 import java.util.Map;
 
@@ -35,7 +34,7 @@ public record StoreSettings(String url, String endpoint, String region, String c
         String directory = url.startsWith(FILE + "/") ? url.substring(FILE.length()) : url;
         if (directory.isBlank() || directory.matches("[A-Za-z][A-Za-z0-9+.-]*:/.*")) {
             throw new IllegalArgumentException(
-                    Quote.of(url) + " is not a valid object store: use s3://bucket/prefix or the path of a directory");
+                    "The URL of the object store is not valid: use s3://bucket/prefix or the path of a directory");
         }
         return Path.of(directory).toAbsolutePath().normalize().toString();
     }

@@ -137,6 +137,19 @@ class ArchitectureTest {
                     "io.grpc..");
 
     @ArchTest
+    static final ArchRule theObjectStoreKnowsNoBroker = noClasses()
+            .that()
+            .resideInAPackage("io.millrace.objects..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(
+                    "io.millrace.internal..",
+                    "io.millrace.storage..",
+                    "io.millrace.replication..",
+                    "io.millrace.broker..",
+                    "io.millrace.tiered..");
+
+    @ArchTest
     static final ArchRule replicationKnowsNoFrontEnd = noClasses()
             .that()
             .resideInAPackage("io.millrace.replication..")
@@ -214,6 +227,30 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.rocksdb..");
+
+    @ArchTest
+    static final ArchRule awsInOnePackage = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.millrace.objects.s3..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("software.amazon..");
+
+    /** The default chains read the user's files, and call a metadata address. Only {@code S3Clients} builds clients. */
+    @ArchTest
+    static final ArchRule noDefaultChainsOfAws = noClasses()
+            .should()
+            .dependOnClassesThat()
+            .haveNameMatching("software\\.amazon\\..*(DefaultCredentialsProvider|ProviderChain|RegionProvider)")
+            .orShould()
+            .callMethodWhere(DescribedPredicate.describe(
+                    "creates a client of AWS",
+                    call -> call.getTargetOwner().getName().matches("software\\.amazon\\..*\\.(S3|Sts)Client")
+                            && (call.getName().equals("create")
+                                    || (call.getName().equals("builder")
+                                            && !call.getOriginOwner()
+                                                    .getSimpleName()
+                                                    .equals("S3Clients")))));
 
     @ArchTest
     static final ArchRule nettyBetweenBrokersOnly = noClasses()
@@ -425,7 +462,7 @@ class ArchitectureTest {
             .areStatic()
             .and()
             .areDeclaredInClassesThat()
-            .resideOutsideOfPackages("io.millrace.v1..", "io.millrace.internal..")
+            .resideOutsideOfPackages("io.millrace.v1..", "io.millrace.internal..", "io.millrace.backup.v1..")
             .should()
             .beFinal();
 

@@ -32,7 +32,7 @@ public record S3Settings(
     /** Parses the settings, or throws {@link IllegalArgumentException}. An empty endpoint is AWS. */
     public static S3Settings of(String url, String endpoint, String region, String credentials) {
         Matcher parts = parts(url);
-        if (!endpoint.isEmpty() && !ENDPOINT.matcher(endpoint).matches()) {
+        if (!endpoint.isEmpty() && !isEndpoint(endpoint)) {
             throw new IllegalArgumentException(
                     "object-store.endpoint is not valid: use https://host or http://host, with an optional port");
         }
@@ -52,6 +52,10 @@ public record S3Settings(
                 region,
                 credentials,
                 TIMEOUT);
+    }
+
+    private static boolean isEndpoint(String text) {
+        return ENDPOINT.matcher(text).matches() && URI.create(text).getPort() <= 65_535;
     }
 
     public static String normalizedUrl(String url) {

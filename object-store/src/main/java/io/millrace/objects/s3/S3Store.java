@@ -7,7 +7,6 @@ import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.objects.store.ObjectStoreException.Kind;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -20,17 +19,25 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.core.sync.ResponseTransformer;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.ExpirationStatus;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.LifecycleRule;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.sts.model.StsException;
 
 /** Stores objects in a bucket of S3 or of a compatible server. Thread-safe. */
 public final class S3Store implements ObjectStore {
+    private static final Pattern RANGE = Pattern.compile("bytes (\\d{1,18})-\\d+/(\\d{1,18})");
+
     private final S3Settings settings;
     private final S3Clients clients;
     private final S3Client s3;
@@ -67,45 +74,48 @@ public final class S3Store implements ObjectStore {
 
     @Override
     public byte[] get(String key, int maxBytes) {
-        String path = path(key);
-        return call(
-                "read",
-                key,
-                () -> s3.getObject(from -> from.bucket(bucket).key(path), (response, body) -> {
-                    if (response.contentLength() > maxBytes) {
-                        throw ObjectStoreException.tooLarge(key, maxBytes);
-                    }
-                    return read(body, response.contentLength().intValue());
-                }));
+        return download(key, null, (response, body) -> {
+            byte[] bytes = body.readNBytes(maxBytes);
+            if (body.read() >= 0) {
+                throw ObjectStoreException.tooLarge(key, maxBytes);
+            }
+            if (response.contentLength() != null && bytes.length < response.contentLength()) {
+                throw closedEarly();
+            }
+            return bytes;
+        });
     }
 
+    /** Only the server's own statement of the size proves an object too short. */
     @Override
     public byte[] get(String key, long position, int length) {
+        long last = position + length - 1;
+        return download(key, "bytes=" + position + "-" + last, (response, body) -> {
+            Matcher sent = RANGE.matcher(Objects.requireNonNullElse(response.contentRange(), ""));
+            if (!sent.matches() || Long.parseLong(sent.group(1)) != position) {
+                throw new IOException("the server ignored the range of the request");
+            }
+            if (Long.parseLong(sent.group(2)) <= last) {
+                throw ObjectStoreException.truncated(key, last + 1);
+            }
+            byte[] bytes = new byte[length];
+            if (body.readNBytes(bytes, 0, length) < length) {
+                throw closedEarly();
+            }
+            return bytes;
+        });
+    }
+
+    private byte[] download(String key, @Nullable String range, ResponseTransformer<GetObjectResponse, byte[]> reader) {
         String path = path(key);
-        long end = position + length;
-        String range = "bytes=" + position + "-" + (end - 1);
         return call(
                 "read",
                 key,
-                () -> s3.getObject(from -> from.bucket(bucket).key(path).range(range), (response, body) -> {
-                    String sent = Objects.requireNonNullElse(response.contentRange(), "bytes 0-");
-                    if (!sent.startsWith("bytes " + position + "-") || response.contentLength() > length) {
-                        throw new IOException("the server ignored the range of the request");
-                    }
-                    if (response.contentLength() < length) {
-                        throw ObjectStoreException.truncated(key, end);
-                    }
-                    return read(body, length);
-                }));
+                () -> s3.getObject(from -> from.bucket(bucket).key(path).range(range), reader));
     }
 
-    /** A body that ends before its declared length is a broken connection, not a damaged object. */
-    private static byte[] read(InputStream body, int length) throws IOException {
-        byte[] bytes = new byte[length];
-        if (body.readNBytes(bytes, 0, length) < length) {
-            throw new IOException("the connection was closed before the end of the object");
-        }
-        return bytes;
+    private static IOException closedEarly() {
+        return new IOException("the connection was closed before the end of the object");
     }
 
     /** Uses a listing, because the response to HEAD does not tell a missing key from a missing bucket. */
@@ -161,7 +171,12 @@ public final class S3Store implements ObjectStore {
                 ListObjectsV2Request.builder().bucket(bucket).delimiter("/").applyMutation(options);
         while (true) {
             ListObjectsV2Response page = call("list", what, () -> s3.listObjectsV2(request.build()));
-            if (!wantsMore.test(page) || !Objects.equals(page.isTruncated(), true)) {
+            if (page.isTruncated() == null) {
+                throw new ObjectStoreException(
+                        Kind.UNAVAILABLE,
+                        failure("list", what) + "the response is not a listing. Check object-store.endpoint");
+            }
+            if (!wantsMore.test(page) || !page.isTruncated()) {
                 return;
             }
             String next = page.nextContinuationToken();
@@ -250,6 +265,11 @@ public final class S3Store implements ObjectStore {
             return request.get();
         } catch (S3Exception e) {
             throw refused(failure(action, key), key, e);
+        } catch (StsException e) {
+            throw new ObjectStoreException(
+                    e.statusCode() < 500 ? Kind.DENIED : Kind.UNAVAILABLE,
+                    failure(action, key) + "the login with web-identity credentials has failed: " + e.getMessage(),
+                    e);
         } catch (SdkException | UncheckedIOException e) {
             Throwable cause = e;
             while (cause.getCause() != null && !(cause instanceof ObjectStoreException)) {

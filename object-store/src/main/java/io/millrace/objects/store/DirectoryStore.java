@@ -1,6 +1,8 @@
 package io.millrace.objects.store;
 
+import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.millrace.objects.store.ObjectStoreException.Kind;
@@ -15,11 +17,13 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.OptionalLong;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
@@ -35,6 +39,9 @@ public final class DirectoryStore implements ObjectStore {
 
     private final Path root;
 
+    /** Numbers the temporary files. It starts at random, because other processes write here too. */
+    private final AtomicLong writes = new AtomicLong(new SecureRandom().nextLong() >>> 2);
+
     public DirectoryStore(Path root) {
         this.root = root.toAbsolutePath();
     }
@@ -47,7 +54,7 @@ public final class DirectoryStore implements ObjectStore {
             if (!folder.equals(root)) {
                 createFolder(folder);
             }
-            Path temporary = Files.createTempFile(folder, file.getFileName() + ".", ".tmp");
+            Path temporary = file.resolveSibling(file.getFileName() + "." + writes.getAndIncrement() + ".tmp");
             try {
                 write(temporary, bytes.duplicate());
                 Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
@@ -73,7 +80,7 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     private static void write(Path file, ByteBuffer bytes) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, WRITE)) {
+        try (FileChannel channel = FileChannel.open(file, CREATE, TRUNCATE_EXISTING, WRITE)) {
             int end = bytes.limit();
             while (bytes.position() < end) {
                 channel.write(bytes.limit(Math.min(end, bytes.position() + CHUNK_BYTES)));

@@ -1,0 +1,195 @@
+package io.millrace.objects.s3;
+
+import static io.millrace.objects.s3.MockS3.error;
+import static io.millrace.objects.s3.MockS3.response;
+import static io.millrace.objects.store.StoreAssertions.assertFails;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.millrace.objects.StoreSettings;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStore;
+import io.millrace.objects.store.ObjectStoreContract;
+import io.millrace.objects.store.ObjectStoreException.Kind;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@Timeout(120)
+class S3StoreTest extends ObjectStoreContract {
+    private static final Map<String, String> KEYS =
+            Map.of("AWS_ACCESS_KEY_ID", "testkey", "AWS_SECRET_ACCESS_KEY", "testsecret");
+
+    private final MockS3 server = new MockS3();
+    private final ObjectStore store = open("s3://backups/some/prefix/", "keys", KEYS);
+
+    S3StoreTest() throws IOException {}
+
+    private ObjectStore open(String url, String credentials, Map<String, String> environment) {
+        return new StoreSettings(url, server.endpoint(), "eu-west-1", credentials).open(environment);
+    }
+
+    @Override
+    protected ObjectStore store() {
+        return store;
+    }
+
+    @Override
+    protected void plant(String key) {
+        server.objects.put("some/prefix/" + key, new byte[1]);
+    }
+
+    @AfterEach
+    void stop() {
+        store.close();
+        server.close();
+    }
+
+    @Test
+    void sendsASignedPlainBodyBelowItsPrefix() {
+        store.put("a/b", text("plain"));
+
+        assertThat(server.objects).containsOnlyKeys("some/prefix/a/b");
+        assertThat(server.lastHeaders.getFirst("Authorization")).contains("Credential=testkey/", "/eu-west-1/s3/");
+        assertThat(server.lastHeaders.keySet())
+                .noneMatch(name -> name.contains("checksum") || name.equalsIgnoreCase("Content-Encoding"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "403, InvalidAccessKeyId, DENIED, the credentials are wrong",
+        "403, SignatureDoesNotMatch, DENIED, the credentials are wrong",
+        "403, AccessDenied, DENIED, s3:ListBucket",
+        "403, RequestTimeTooSkewed, DENIED, clocks",
+        "404, NoSuchBucket, NO_STORE, the bucket does not exist",
+        "301, PermanentRedirect, NO_STORE, object-store.region",
+        "404, PageOfAProxy, UNAVAILABLE, PageOfAProxy",
+        "503, SlowDown, UNAVAILABLE, SlowDown"
+    })
+    void namesTheCauseOfAFailure(int status, String code, Kind kind, String message) {
+        server.script.add(error(status, code));
+        assertFails(kind, message, () -> store.get("a/b", 0, 1));
+    }
+
+    @Test
+    void doesNotWriteToAMissingBucket() {
+        try (ObjectStore other = open("s3://mistyped", "keys", KEYS)) {
+            assertFails(Kind.NO_STORE, "Cannot list", () -> new Repository(other, "a").create("cluster"));
+            assertFails(Kind.NO_STORE, "s3://mistyped", () -> other.head("a/b"));
+        }
+    }
+
+    @Test
+    void aBrokenResponseIsNoDamage() {
+        server.script.add(exchange -> {
+            exchange.getResponseHeaders().set("Content-Range", "bytes 0-9/10");
+            exchange.sendResponseHeaders(206, 10);
+            exchange.getResponseBody().write(new byte[4]);
+            exchange.getResponseBody().flush();
+            throw new IOException("closes the connection");
+        });
+        assertFails(Kind.UNAVAILABLE, "Cannot read a/b", () -> store.get("a/b", 0, 10));
+
+        server.script.add(response(200, "all"));
+        assertFails(Kind.UNAVAILABLE, "ignored the range", () -> store.get("a/b", 1, 3));
+
+        server.script.add(response(200, "<html>"));
+        assertFails(Kind.UNAVAILABLE, "Cannot read a/b", () -> store.get("a/b", 0, 10));
+
+        server.script.add(response(200, "<html><body>a login page</body></html>"));
+        assertFails(Kind.UNAVAILABLE, "not a listing", () -> store.page("a", ""));
+
+        server.script.add(response(200, "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"));
+        assertFails(Kind.UNAVAILABLE, "does not continue", () -> store.page("a", ""));
+    }
+
+    @Test
+    void readsAResponseWithoutALength() {
+        for (int i = 0; i < 2; i++) {
+            server.script.add(exchange -> {
+                exchange.getResponseHeaders().set("Content-Range", "bytes 0-2/3");
+                exchange.sendResponseHeaders(206, 0);
+                exchange.getResponseBody().write("abc".getBytes(UTF_8));
+            });
+        }
+        assertThat(store.get("a/b", 0, 3)).asString(UTF_8).isEqualTo("abc");
+        assertThat(store.get("a/b", 100)).asString(UTF_8).isEqualTo("abc");
+    }
+
+    @Test
+    void givesUpOnASilentServer() {
+        Semaphore testEnded = new Semaphore(0);
+        server.script.add(exchange -> testEnded.acquireUninterruptibly());
+        S3Settings settings = new S3Settings(
+                "backups", "", URI.create(server.endpoint()), "us-east-1", "keys", Duration.ofMillis(400));
+        try (ObjectStore impatient = S3Store.open(settings, KEYS)) {
+            assertFails(Kind.UNAVAILABLE, server.endpoint(), () -> impatient.get("a/b", 0, 1));
+        } finally {
+            testEnded.release();
+        }
+    }
+
+    @Test
+    void warnsOfVersioningAndLifecycleRules() {
+        server.script.add(response(200, "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"));
+        server.script.add(response(200, rule("some/")));
+        assertThat(store.warnings())
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("versioning"),
+                        second -> assertThat(second).contains("lifecycle rule"));
+
+        server.script.add(response(200, "<VersioningConfiguration/>"));
+        server.script.add(response(200, rule("logs/")));
+        assertThat(store.warnings()).isEmpty();
+    }
+
+    private static String rule(String prefix) {
+        return "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><Prefix>" + prefix
+                + "</Prefix></Filter><Expiration><Days>30</Days></Expiration></Rule></LifecycleConfiguration>";
+    }
+
+    @Test
+    void namesTheVariableThatIsNotSet() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> open("s3://backups", "keys", Map.of("AWS_ACCESS_KEY_ID", "testkey")))
+                .withMessageContaining("AWS_SECRET_ACCESS_KEY is not set");
+    }
+
+    @Test
+    void exchangesAWebIdentityToken(@TempDir Path directory) throws IOException {
+        Path token = Files.writeString(directory.resolve("token"), "the-token");
+        AtomicReference<String> asked = new AtomicReference<>("");
+        server.script.add(error(403, "AccessDenied"));
+        server.script.add(exchange -> {
+            asked.set(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+            response(200, """
+                    <AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>
+                    <AccessKeyId>temporary</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>
+                    <SessionToken>session</SessionToken><Expiration>2999-01-01T00:00:00Z</Expiration>
+                    </Credentials></AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>
+                    """).handle(exchange);
+        });
+        Map<String, String> environment = Map.of(
+                "AWS_ROLE_ARN", "arn:aws:iam::123456789012:role/test",
+                "AWS_WEB_IDENTITY_TOKEN_FILE", token.toString(),
+                "AWS_ENDPOINT_URL_STS", server.endpoint());
+        try (ObjectStore federated = open("s3://backups", "web-identity", environment)) {
+            assertFails(Kind.DENIED, "web-identity", () -> federated.put("a/b", text("x")));
+            federated.put("a/b", text("x"));
+        }
+        assertThat(asked.get()).contains("WebIdentityToken=the-token");
+        assertThat(server.lastHeaders.getFirst("Authorization")).contains("Credential=temporary/");
+    }
+}
