@@ -9,6 +9,7 @@ import io.millrace.cli.access.TokenCommand;
 import io.millrace.cli.access.UserCommand;
 import io.millrace.cli.access.WhoAmICommand;
 import io.millrace.cli.access.WhyCommand;
+import io.millrace.cli.backup.BackupCommand;
 import io.millrace.cli.bench.BenchCommand;
 import io.millrace.cli.cert.CertCommand;
 import io.millrace.cli.cluster.ClusterCommand;
@@ -64,6 +65,7 @@ import picocli.CommandLine.Spec;
             QuotaCommand.class,
             ClusterCommand.class,
             ClusterStatusCommand.class,
+            BackupCommand.class,
             VerifyCommand.class,
             BenchCommand.class,
             DoctorCommand.class,

@@ -385,6 +385,11 @@ public final class Admin {
         return new Quotas(brokers);
     }
 
+    /** Returns the calls that take, list and restore backups. */
+    public Backups backups() {
+        return new Backups(brokers);
+    }
+
     /** Looks up the offset of {@code place} in each partition. */
     public Map<TopicPartition, FoundOffset> offsets(Collection<TopicPartition> partitions, StartAt place) {
         try {

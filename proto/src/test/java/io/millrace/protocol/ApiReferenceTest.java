@@ -26,6 +26,7 @@ final class ApiReferenceTest {
             "balance",
             "namespace",
             "quota",
+            "backup",
             "access",
             "common"
         }) {

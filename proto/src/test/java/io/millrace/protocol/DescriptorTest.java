@@ -36,6 +36,7 @@ import io.millrace.v1.InitTransactionsRequest;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.QuotaStatus;
+import io.millrace.v1.RestorePoint;
 import io.millrace.v1.ShardBalance;
 import io.millrace.v1.VerifyReplicasRequest;
 import io.millrace.v1.WorkRequest;
@@ -82,6 +83,7 @@ class DescriptorTest {
                         QuotaRow.getDescriptor(),
                         PackIndex.getDescriptor(),
                         QuotaStatus.getDescriptor(),
+                        RestorePoint.getDescriptor(),
                         StatusRequest.getDescriptor(),
                         WorkRequest.getDescriptor(),
                         LoginRequest.getDescriptor(),

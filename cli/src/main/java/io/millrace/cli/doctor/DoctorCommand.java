@@ -8,6 +8,7 @@ import io.millrace.cli.command.TerminalCommand;
 import io.millrace.cli.command.Version;
 import io.millrace.cli.doctor.Finding.Verdict;
 import io.millrace.cli.output.Style;
+import io.millrace.client.Backups;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
@@ -22,7 +23,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,8 +36,8 @@ import picocli.CommandLine.Option;
         name = "doctor",
         header = "Check this machine and the cluster for problems, and suggest fixes.",
         description = "Checks the Java version, the open file limit, the ports, free disk space, fsync"
-                + " latency, the local broker's certificates, the cluster's security and storage quotas. Also"
-                + " checks the version and clock of each broker, and whether its gRPC and Kafka addresses"
+                + " latency, the local broker's certificates, the cluster's security, storage quotas and backups."
+                + " Also checks the version, clock and object store of each broker, and whether its gRPC and Kafka addresses"
                 + " are reachable from this machine.",
         footer = {
             "",
@@ -46,6 +49,7 @@ import picocli.CommandLine.Option;
         })
 public final class DoctorCommand extends TerminalCommand {
     private static final Duration PATIENCE = Duration.ofSeconds(3);
+    private static final Duration STORE_PATIENCE = Duration.ofSeconds(10);
     private static final int ROUND_TRIPS = 5;
 
     @Mixin
@@ -106,10 +110,12 @@ public final class DoctorCommand extends TerminalCommand {
         ClusterDescription cluster;
         Optional<BalanceReport> balance;
         List<Finding> quotas;
+        Optional<Backups.Status> backups;
         try (MillraceClient client = connection.open(terminal, PATIENCE)) {
             cluster = client.admin().describeCluster();
             balance = BalanceReport.query(client);
             quotas = StorageQuotas.look(client);
+            backups = BackupHealth.query(client);
         } catch (MillraceException e) {
             // Without configured brokers there may be no cluster yet: only a warning.
             return List.of(new Finding(
@@ -134,6 +140,10 @@ public final class DoctorCommand extends TerminalCommand {
                 .map(DoctorCommand::exclusions)
                 .ifPresent(findings::add);
         findings.addAll(quotas);
+        backups.ifPresent(status -> {
+            findings.add(BackupHealth.judge(status));
+            findings.addAll(testStore(looks));
+        });
         cluster.problems()
                 .forEach(problem -> findings.add(
                         new Finding("cluster", Verdict.BAD, problem, "Run 'millrace cluster status' for details.")));
@@ -141,6 +151,18 @@ public final class DoctorCommand extends TerminalCommand {
             findings.add(new Finding("cluster", Verdict.OK, "the brokers report no problems", ""));
         }
         return List.copyOf(findings);
+    }
+
+    private List<Finding> testStore(List<BrokerLook> looks) {
+        Map<Integer, Backups.StoreTest> tests = new TreeMap<>();
+        for (BrokerLook look : looks) {
+            if (look.failure().isEmpty()) {
+                try (MillraceClient client = connection.openAlone(terminal, look.address(), STORE_PATIENCE)) {
+                    BackupHealth.test(client).ifPresent(test -> tests.put(look.id(), test));
+                }
+            }
+        }
+        return BackupHealth.judge(tests);
     }
 
     private static Finding exclusions(BalanceReport report) {

@@ -1,0 +1,108 @@
+package io.millrace.cli.backup;
+
+import io.millrace.cli.output.Figures;
+import io.millrace.client.Backups;
+import io.millrace.client.Restore;
+import io.millrace.text.Durations;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** Describes backups and restores for people. Pure. Times are exact, so that each can be given to {@code --at}. */
+public final class BackupReport {
+    public static final String FENCED =
+            "a copy of this cluster writes to the same repository, or its disks were rolled back";
+    public static final String FENCED_ADVICE = "Run 'millrace backup init' to continue in a new repository.";
+
+    private BackupReport() {}
+
+    /** Returns from when to when a restore is possible. */
+    public static String window(Backups.Status status) {
+        Backups.RestorePoint oldest = status.oldest();
+        Backups.RestorePoint newest = status.newest();
+        return oldest == null || newest == null
+                ? "no restore point yet"
+                : "from " + oldest.time() + " to " + newest.time();
+    }
+
+    static List<String> lines(Backups.Status status) {
+        List<String> lines = new ArrayList<>();
+        if (status.state() == Backups.State.OFF) {
+            add(lines, "state", "off; set object-store.url on all brokers to take backups");
+            return lines;
+        }
+        boolean isFenced = status.state() == Backups.State.FENCED;
+        add(lines, "state", status.state() + (isFenced ? ": " + FENCED + ". " + FENCED_ADVICE : ""));
+        add(lines, "object store", status.url());
+        if (!status.repository().isEmpty()) {
+            add(lines, "repository", status.repository());
+        }
+        add(lines, "restorable", window(status));
+        add(
+                lines,
+                "schedule",
+                "every " + Durations.format(Duration.ofMillis(status.intervalMillis())) + ", kept for "
+                        + Durations.format(Duration.ofMillis(status.retentionMillis())));
+        add(
+                lines,
+                "lag",
+                Figures.duration(Duration.ofMillis(status.lagMillis()))
+                        + (status.backlogBytes() > 0
+                                ? ", " + Figures.bytes(status.backlogBytes()) + " to upload"
+                                : ""));
+        if (status.liveBytes() + status.deadBytes() > 0) {
+            add(
+                    lines,
+                    "records",
+                    Figures.bytes(status.liveBytes()) + " current, " + Figures.bytes(status.deadBytes())
+                            + " deleted or replaced");
+        }
+        if (!status.error().isEmpty()) {
+            Instant since = status.errorSince();
+            add(lines, "error", (since == null ? "" : "since " + since + ": ") + status.error());
+        }
+        if (status.pendingErasures() > 0) {
+            add(
+                    lines,
+                    "erasures",
+                    "the object store still has erased records of " + Figures.count(status.pendingErasures(), "topic")
+                            + "; 'millrace backup prune' removes them now");
+        }
+        for (Backups.Lock lock : status.locks()) {
+            add(
+                    lines,
+                    "lock",
+                    "cluster " + lock.cluster() + " keeps restore point " + lock.number() + " since " + lock.created()
+                            + "; if that cluster no longer exists, delete " + status.url() + "/" + lock.key());
+        }
+        Restore.Progress restore = status.restore();
+        if (restore != null) {
+            add(lines, "restore", describe(restore));
+        }
+        return lines;
+    }
+
+    static String describe(Restore.Progress restore) {
+        String what = (restore.topic().isEmpty() ? "the cluster" : "topic " + restore.topic()) + " as of "
+                + restore.restorePoint().time();
+        return switch (restore.state()) {
+            case RUNNING ->
+                "restoring " + what + ": " + Figures.count(restore.restoredPartitions()) + " of "
+                        + Figures.count(restore.partitions(), "partition")
+                        + (restore.error().isEmpty() ? "" : "; retrying: " + restore.error());
+            case DONE -> "restored " + what;
+            case FAILED -> "failed to restore " + what + ": " + restore.error();
+        };
+    }
+
+    static String newest(Backups.Status status) {
+        Backups.RestorePoint newest = status.newest();
+        return newest == null ? "no restore point" : "restore point " + newest.number() + " of " + newest.time();
+    }
+
+    private static void add(List<String> lines, String name, String value) {
+        lines.add(String.format(Locale.ROOT, "%-14s%s", name, value));
+    }
+}

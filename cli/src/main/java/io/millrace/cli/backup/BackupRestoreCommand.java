@@ -1,0 +1,196 @@
+package io.millrace.cli.backup;
+
+import io.millrace.cli.command.CliException;
+import io.millrace.cli.command.ExitCode;
+import io.millrace.cli.command.ListingCommand;
+import io.millrace.cli.command.ZoneOption;
+import io.millrace.cli.output.Figures;
+import io.millrace.cli.output.Progress;
+import io.millrace.cli.output.Table;
+import io.millrace.client.Backups;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
+import io.millrace.client.Restore;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "restore",
+        header = "Restore the whole cluster, or one topic.",
+        description = {
+            "Restores records, positions and queues as they were at one instant. A whole cluster also gets its"
+                    + " namespaces, users and rules; it must not have any topics yet. Nothing is overwritten.",
+            "No record is downloaded: clients read them from the object store. Requires an administrator."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  millrace backup restore --dry-run",
+            "  millrace backup restore --at 2026-03-01T09:30Z",
+            "  millrace backup restore --topic orders --as orders-old --at=-1h",
+            "",
+            "The restore continues if the command is interrupted. 'millrace backup cancel' ends it."
+        })
+final class BackupRestoreCommand extends ListingCommand {
+    private static final int TOPICS_SHOWN = 20;
+
+    @Option(
+            names = "--from",
+            paramLabel = "REPOSITORY",
+            description = "Repository to restore from. Required if several have restore points.")
+    private String repository = "";
+
+    @Option(
+            names = "--at",
+            paramLabel = "TIME",
+            description = "Use the newest restore point at or before this time, such as 2026-03-01T09:30Z or -1h."
+                    + " Default: the newest of all.")
+    private @Nullable String at;
+
+    @Mixin
+    private ZoneOption zone = new ZoneOption();
+
+    @Option(names = "--topic", paramLabel = "TOPIC", description = "Restore only this topic.")
+    private @Nullable String topic;
+
+    @Option(names = "--as", paramLabel = "NAME", description = "New name of the topic. Default: its former name.")
+    private @Nullable String newName;
+
+    @Option(names = "--dry-run", description = "Verify the restore point and print the plan. Change nothing.")
+    private boolean isDryRun;
+
+    @Option(
+            names = "--skip-damaged",
+            description = "Leave out records whose objects are missing or damaged, instead of failing.")
+    private boolean skipsDamaged;
+
+    @Option(names = "--with-erased-records", description = "Allow a restore point with records that were erased later.")
+    private boolean withErasedRecords;
+
+    private Restore restore = Restore.cluster();
+    private Restore.@Nullable Plan started;
+    private String lastError = "";
+
+    /** The output for scripts. */
+    record Result(Restore.@Nullable Plan plan, Restore.@Nullable Progress result) {}
+
+    @Override
+    protected void check() {
+        rejectIf(newName != null && topic == null, "--as requires --topic");
+        try {
+            if (topic != null) {
+                restore = Restore.topic(topic, newName == null ? topic : newName);
+            }
+            if (at != null) {
+                restore = restore.at(zone.time(at));
+            }
+        } catch (IllegalArgumentException e) {
+            throw usage(String.valueOf(e.getMessage()));
+        }
+        restore = restore.from(repository);
+        restore = skipsDamaged ? restore.skippingDamaged() : restore;
+        restore = withErasedRecords ? restore.withErasedRecords() : restore;
+    }
+
+    @Override
+    protected ExitCode run(MillraceClient client) {
+        Backups backups = client.admin().backups();
+        return isDryRun ? dryRun(backups) : restore(backups);
+    }
+
+    private ExitCode dryRun(Backups backups) {
+        Restore.Plan plan = backups.plan(restore);
+        print(plan);
+        if (isForScripts()) {
+            printValue(new Result(plan, null));
+        } else {
+            print("dry run: nothing was changed");
+        }
+        if (plan.damagedRanges() > 0 && !skipsDamaged) {
+            throw new CliException(
+                    ExitCode.FAILURE,
+                    "the restore point is damaged; put the objects back, choose another with --at, or use"
+                            + " --skip-damaged");
+        }
+        return ExitCode.OK;
+    }
+
+    private ExitCode restore(Backups backups) {
+        Progress line = new Progress(terminal.err(), terminal.errIsTerminal(), terminal.nanos(), "partitions");
+        Restore.Progress end;
+        try {
+            end = backups.restore(
+                    restore,
+                    plan -> {
+                        started = plan;
+                        print(plan);
+                        terminal.out().flush();
+                    },
+                    now -> show(line, now));
+        } catch (MillraceException e) {
+            line.clear();
+            if (started != null) {
+                printError("the restore continues; see 'millrace backup status'");
+            }
+            throw e;
+        }
+        line.clear();
+        if (isForScripts()) {
+            printValue(new Result(started, end));
+        }
+        if (end.state() != Restore.State.DONE) {
+            throw new CliException(ExitCode.FAILURE, BackupReport.describe(end));
+        }
+        if (!isForScripts()) {
+            print(BackupReport.describe(end) + " in " + Figures.duration(line.elapsed())
+                    + (topic == null ? "; restart its clients" : ""));
+        }
+        return ExitCode.OK;
+    }
+
+    private void show(Progress line, Restore.Progress now) {
+        if (now.state() == Restore.State.RUNNING
+                && !now.error().isEmpty()
+                && !now.error().equals(lastError)) {
+            line.clear();
+            printError("retrying: " + now.error());
+        }
+        lastError = now.error();
+        line.update(now.restoredPartitions(), (double) now.restoredPartitions() / Math.max(1, now.partitions()));
+    }
+
+    private void print(Restore.Plan plan) {
+        if (isForScripts()) {
+            return;
+        }
+        print("restore point " + plan.restorePoint().number() + " of "
+                + plan.restorePoint().time() + " in repository " + plan.repository());
+        Table topics = new Table("TOPIC", ">PARTITIONS", ">QUEUES", ">RECORDS", ">SIZE");
+        plan.topics().stream()
+                .limit(TOPICS_SHOWN)
+                .forEach(one -> topics.row(
+                        one.name(),
+                        Figures.count(one.partitions()),
+                        Figures.count(one.queues()),
+                        Figures.count(one.records()),
+                        Figures.bytes(one.bytes())));
+        print(topics);
+        printRest(plan.topicCount() - TOPICS_SHOWN, "topic");
+        print(Figures.count(plan.topicCount(), "topic") + ", " + Figures.count(plan.partitions(), "partition") + ", "
+                + Figures.count(plan.records(), "record") + " (" + Figures.bytes(plan.bytes()) + "), "
+                + Figures.count(plan.groups(), "group") + ", " + Figures.count(plan.users(), "user"));
+        plan.warnings().forEach(warning -> print("warning: " + warning));
+        plan.damage()
+                .forEach(one -> print("damaged: topic " + one.topic() + ", partition " + one.partition() + ", offsets "
+                        + one.firstOffset() + " to " + one.lastOffset() + ": " + one.cause()));
+        printRest(plan.damagedRanges() - plan.damage().size(), "damaged range");
+    }
+
+    private void printRest(long count, String noun) {
+        if (count > 0) {
+            print("and " + Figures.count(count, "more " + noun));
+        }
+    }
+}

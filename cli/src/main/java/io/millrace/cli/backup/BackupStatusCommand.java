@@ -1,0 +1,26 @@
+package io.millrace.cli.backup;
+
+import io.millrace.cli.command.ExitCode;
+import io.millrace.cli.command.ListingCommand;
+import io.millrace.client.Backups;
+import io.millrace.client.MillraceClient;
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "status",
+        header = "Show from when to when a restore is possible.",
+        description = "Also shows the lag, the last error, pending erasures, locks and the latest restore. Requires the"
+                + " monitor permission.",
+        footer = {"", "Examples:", "  millrace backup status", "  millrace backup status -o json"})
+final class BackupStatusCommand extends ListingCommand {
+    @Override
+    protected ExitCode run(MillraceClient client) {
+        Backups.Status status = client.admin().backups().status();
+        if (isForScripts()) {
+            printValue(status);
+        } else {
+            BackupReport.lines(status).forEach(this::print);
+        }
+        return ExitCode.OK;
+    }
+}

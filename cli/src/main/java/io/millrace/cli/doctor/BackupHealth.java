@@ -1,0 +1,82 @@
+package io.millrace.cli.doctor;
+
+import io.millrace.cli.backup.BackupReport;
+import io.millrace.cli.output.Figures;
+import io.millrace.client.Backups;
+import io.millrace.client.IndeterminateException;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
+import io.millrace.client.RetriableException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Checks whether backups succeed, and whether each broker can use the object store. */
+final class BackupHealth {
+    private static final Duration LATE = Duration.ofMinutes(15);
+    private static final String SEE_STATUS = "Run 'millrace backup status' for details.";
+
+    private BackupHealth() {}
+
+    /** Returns nothing if backups are off, the brokers are too old, or the user may not see them. */
+    static Optional<Backups.Status> query(MillraceClient client) {
+        try {
+            return Optional.of(client.admin().backups().status()).filter(status -> status.state() != Backups.State.OFF);
+        } catch (MillraceException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns nothing if the broker refuses the test, as it does for users who are not administrators. */
+    static Optional<Backups.StoreTest> test(MillraceClient broker) {
+        try {
+            return Optional.of(broker.admin().backups().testStore());
+        } catch (RetriableException | IndeterminateException e) {
+            return Optional.of(new Backups.StoreTest("the test did not end: " + e.getMessage(), List.of()));
+        } catch (MillraceException e) {
+            return Optional.empty();
+        }
+    }
+
+    static Finding judge(Backups.Status status) {
+        String window = (status.newest() == null ? "" : "restorable ") + BackupReport.window(status);
+        Duration lag = Duration.ofMillis(status.lagMillis());
+        if (status.state() == Backups.State.FENCED) {
+            return Finding.bad("backup", BackupReport.FENCED + "; " + window, BackupReport.FENCED_ADVICE);
+        }
+        if (!status.error().isEmpty()) {
+            return Finding.bad("backup", window + "; " + status.error(), SEE_STATUS);
+        }
+        if (lag.compareTo(LATE.plusMillis(status.intervalMillis())) > 0) {
+            return Finding.warning(
+                    "backup",
+                    window + "; the changes of the last " + Figures.duration(lag) + " are missing",
+                    SEE_STATUS);
+        }
+        return Finding.ok("backup", window);
+    }
+
+    /** @param tests by broker id */
+    static List<Finding> judge(Map<Integer, Backups.StoreTest> tests) {
+        List<Finding> findings = new ArrayList<>();
+        tests.forEach((broker, test) -> {
+            if (!test.error().isEmpty()) {
+                findings.add(Finding.bad(
+                        "store",
+                        "broker " + broker + ": " + test.error(),
+                        "Check the object-store settings and the credentials of that broker."));
+            }
+        });
+        if (findings.isEmpty() && !tests.isEmpty()) {
+            findings.add(Finding.ok(
+                    "store", Figures.count(tests.size(), "broker") + " can read and write the object store"));
+        }
+        tests.values().stream()
+                .flatMap(test -> test.warnings().stream())
+                .distinct()
+                .forEach(warning -> findings.add(Finding.warning("store", warning, "")));
+        return findings;
+    }
+}

@@ -1,0 +1,220 @@
+package io.millrace.client;
+
+import io.millrace.client.transport.BackupCalls;
+import io.millrace.client.transport.Unary;
+import io.millrace.error.FaultException;
+import io.millrace.v1.BackupStatus;
+import io.millrace.v1.CancelRestoreRequest;
+import io.millrace.v1.CreateBackupRequest;
+import io.millrace.v1.DescribeBackupRequest;
+import io.millrace.v1.InitRepositoryRequest;
+import io.millrace.v1.ListRepositoriesRequest;
+import io.millrace.v1.ListRestorePointsRequest;
+import io.millrace.v1.ListRestorePointsResponse;
+import io.millrace.v1.PruneBackupsRequest;
+import io.millrace.v1.RestoreBackupRequest;
+import io.millrace.v1.RestoreBackupResponse;
+import io.millrace.v1.TestObjectStoreRequest;
+import io.millrace.v1.TestObjectStoreResponse;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes, lists and restores backups in the cluster's object store. Thread safe. All calls block, and throw a
+ * {@link MillraceException} on failure. All but {@link #status} require an administrator.
+ */
+public final class Backups {
+    /** For calls that wait for uploads. */
+    private static final long LONG_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(24);
+
+    private final UnaryCalls brokers;
+
+    Backups(UnaryCalls brokers) {
+        this.brokers = brokers;
+    }
+
+    /** Whether the cluster takes backups. */
+    public enum State {
+        /** {@code object-store.url} is not set. */
+        OFF,
+        /** Backups cannot begin; the status has the reason. */
+        WAITING,
+        ACTIVE,
+        /** A copy of this cluster writes to the same repository, so this one has stopped. */
+        FENCED;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /** The state of the whole cluster at one instant. */
+    public record RestorePoint(long number, Instant time) {}
+
+    /**
+     * The state of a cluster's backups.
+     *
+     * @param repository to which the cluster writes; empty: there is none yet
+     * @param oldest null, as {@code newest} is, if there is no restore point
+     * @param lagMillis the age of the oldest change that is in no restore point
+     * @param backlogBytes what the last backup could not upload
+     * @param error why backups or garbage collection fail; empty: they do not
+     * @param pendingErasures the number of topics whose erased records are still in the object store
+     * @param liveBytes of records that the newest restore point uses, as of the last garbage collection
+     * @param deadBytes of other records
+     * @param restore the cluster's latest restore
+     */
+    public record Status(
+            State state,
+            String url,
+            String repository,
+            @Nullable RestorePoint oldest,
+            @Nullable RestorePoint newest,
+            long lagMillis,
+            long backlogBytes,
+            String error,
+            @Nullable Instant errorSince,
+            int pendingErasures,
+            List<Lock> locks,
+            long liveBytes,
+            long deadBytes,
+            long intervalMillis,
+            long retentionMillis,
+            Restore.@Nullable Progress restore) {}
+
+    /**
+     * Keeps all objects up to a restore point from garbage collection.
+     *
+     * @param key the file or object, relative to the URL
+     * @param cluster the id of the cluster that needs the objects
+     */
+    public record Lock(String key, long number, String cluster, Instant created) {}
+
+    /**
+     * The objects that one cluster has written.
+     *
+     * @param current whether this cluster writes to it
+     * @param error why it cannot be read; empty: it can
+     */
+    public record Repository(
+            String id,
+            String cluster,
+            boolean current,
+            long restorePoints,
+            @Nullable RestorePoint oldest,
+            @Nullable RestorePoint newest,
+            String error) {}
+
+    /**
+     * Whether one broker can use the object store.
+     *
+     * @param error empty: it can
+     * @param warnings settings of the bucket that endanger backups or erasures
+     */
+    public record StoreTest(String error, List<String> warnings) {}
+
+    /** Requires the {@code monitor} permission on the cluster. */
+    public Status status() {
+        return BackupWire.status(brokers.call(BackupCalls.DESCRIBE, DescribeBackupRequest.getDefaultInstance()));
+    }
+
+    /** Returns the repositories in the object store, including those of other clusters. */
+    public List<Repository> repositories() {
+        return brokers
+                .call(BackupCalls.LIST_REPOSITORIES, ListRepositoriesRequest.getDefaultInstance())
+                .getRepositoriesList()
+                .stream()
+                .map(BackupWire::repository)
+                .toList();
+    }
+
+    /** Returns the restore points of a repository, oldest first. */
+    public List<RestorePoint> restorePoints(String repository) {
+        List<RestorePoint> points = new ArrayList<>();
+        ListRestorePointsRequest.Builder request =
+                ListRestorePointsRequest.newBuilder().setRepository(repository);
+        do {
+            ListRestorePointsResponse page = brokers.call(BackupCalls.LIST_RESTORE_POINTS, request.build());
+            page.getRestorePointsList().forEach(point -> points.add(BackupWire.point(point)));
+            request.setFromNumber(page.getNextNumber());
+        } while (request.getFromNumber() > 0);
+        return List.copyOf(points);
+    }
+
+    /** Waits for a restore point that has every change before the call. */
+    public Status create() {
+        return awaited(BackupCalls.CREATE, CreateBackupRequest.getDefaultInstance());
+    }
+
+    /** Takes a restore point without erased records, and deletes all earlier ones. It takes minutes. */
+    public Status prune() {
+        return awaited(BackupCalls.PRUNE, PruneBackupsRequest.getDefaultInstance());
+    }
+
+    /** Continues in a new repository, after the cluster was fenced or its repository was lost. */
+    public Status initRepository() {
+        return awaited(BackupCalls.INIT, InitRepositoryRequest.getDefaultInstance());
+    }
+
+    /** The first call finds a broker within the client's usual timeout. */
+    private <Q> Status awaited(Unary<Q, BackupStatus> call, Q request) {
+        var unused = status();
+        return BackupWire.status(new UnaryCalls(brokers.cluster(), LONG_TIMEOUT_NANOS).call(call, request));
+    }
+
+    /** Verifies a restore point and returns what restoring it would do. Changes nothing. */
+    public Restore.Plan plan(Restore restore) {
+        List<Restore.Plan> plans = new ArrayList<>();
+        stream(
+                BackupWire.request(restore).setDryRun(true).build(),
+                response -> plans.add(BackupWire.plan(response.getPlan())));
+        return plans.get(0);
+    }
+
+    /**
+     * Restores a cluster or a topic, and waits without a timeout. If the call fails after {@code started}, the restore
+     * continues, and {@link #status} has its progress.
+     *
+     * @return the final state, which is DONE or FAILED
+     */
+    public Restore.Progress restore(
+            Restore restore, Consumer<Restore.Plan> started, Consumer<Restore.Progress> progress) {
+        List<Restore.Progress> last = new ArrayList<>();
+        stream(BackupWire.request(restore).build(), response -> {
+            if (response.hasPlan()) {
+                started.accept(BackupWire.plan(response.getPlan()));
+            } else if (response.hasProgress()) {
+                last.clear();
+                last.add(BackupWire.progress(response.getProgress()));
+                progress.accept(last.get(0));
+            }
+        });
+        return last.get(0);
+    }
+
+    private void stream(RestoreBackupRequest request, Consumer<RestoreBackupResponse> responses) {
+        try {
+            brokers.cluster().rpc().call(BackupCalls.RESTORE, request, responses);
+        } catch (FaultException e) {
+            throw Failures.of(e);
+        }
+    }
+
+    /** Ends the running restore, and deletes its topics. */
+    public void cancelRestore() {
+        brokers.call(BackupCalls.CANCEL_RESTORE, CancelRestoreRequest.getDefaultInstance());
+    }
+
+    /** Tests whether the broker that receives the call can list, read, write and delete objects. */
+    public StoreTest testStore() {
+        TestObjectStoreResponse response =
+                brokers.call(BackupCalls.TEST_STORE, TestObjectStoreRequest.getDefaultInstance());
+        return new StoreTest(response.getError(), List.copyOf(response.getWarningsList()));
+    }
+}
