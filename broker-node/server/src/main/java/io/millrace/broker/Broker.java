@@ -16,10 +16,12 @@ import io.millrace.broker.start.Host;
 import io.millrace.broker.start.Listeners;
 import io.millrace.broker.start.OpenWarning;
 import io.millrace.broker.start.StorageMaintenance;
+import io.millrace.broker.start.TieringParts;
 import io.millrace.common.Threads;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.replication.shard.Shard;
+import io.millrace.tiered.TieredStorage;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +41,7 @@ public final class Broker implements RunningBroker {
     private final Host host;
     private final ClusterRole role;
     private final CoreParts core;
+    private final TieredStorage tieredStorage;
     private final Listeners listeners;
     private final @Nullable String firstLogin;
     private final CompletableFuture<Fault> refusal = new CompletableFuture<>();
@@ -53,9 +56,12 @@ public final class Broker implements RunningBroker {
         ClusterRole.Active active = role.activate(core);
         core.core().localShards().changed(); // the activation has found the leaders at other brokers
         BalanceParts balance = BalanceParts.start(host, role, core, active.health());
+        TieringParts tiering = TieringParts.start(host, role, core);
+        tieredStorage = tiering.storage();
         listeners = Listeners.open(host, role, core, active, balance);
         active.register(listeners.entry(), refusal::complete);
         BackgroundWork.start(host, role.own(), core);
+        tiering.whenRegistered().run();
 
         listeners.grpc().started();
         active.serving();
@@ -100,6 +106,11 @@ public final class Broker implements RunningBroker {
     /** Returns the core, for programs that embed the broker. */
     public Core core() {
         return core.core();
+    }
+
+    /** Returns the backups, for programs that embed the broker. */
+    public TieredStorage tieredStorage() {
+        return tieredStorage;
     }
 
     /** Returns the shards, for tests. */

@@ -72,7 +72,8 @@ public final class Main {
                     }
                 },
                 ProcessHandle.current().pid(),
-                () -> Uptime.read(Path.of("/proc")));
+                () -> Uptime.read(Path.of("/proc")),
+                settings -> settings.open(System.getenv()));
     }
 
     private static ConfigLoader configLoader() {

@@ -119,7 +119,7 @@ final class S3Clients implements AutoCloseable {
         String value = environment.getOrDefault(variable, "");
         if (value.isBlank()) {
             throw new IllegalArgumentException("Cannot log in to bucket " + settings.bucket() + ": the environment"
-                    + " variable " + variable + " is not set. Set it, or change object-store.credentials, which is "
+                    + " variable " + variable + " is not set. Set it, or change object-store.authentication, which is "
                     + settings.credentials());
         }
         return value;

@@ -42,7 +42,7 @@ public record S3Settings(
         }
         if (!CREDENTIALS.contains(credentials)) {
             throw new IllegalArgumentException(
-                    "object-store.credentials is not valid: use one of " + String.join(", ", CREDENTIALS));
+                    "object-store.authentication is not valid: use one of " + String.join(", ", CREDENTIALS));
         }
         String path = parts.group(2);
         return new S3Settings(

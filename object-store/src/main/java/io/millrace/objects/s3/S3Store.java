@@ -306,7 +306,7 @@ public final class S3Store implements ObjectStore {
             }
             case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken" ->
                 reason = "the credentials are wrong or have expired (" + code + "). Check those that"
-                        + " object-store.credentials selects: " + settings.credentials();
+                        + " object-store.authentication selects: " + settings.credentials();
             case "RequestTimeTooSkewed" -> reason = "the clocks of the broker and the store differ. Synchronize them";
             case "AccessDenied" ->
                 reason = "access is denied. The credentials need s3:GetObject, s3:PutObject, s3:DeleteObject and"

@@ -171,11 +171,16 @@ public final class Metrics implements AutoCloseable {
 
     /** Registers a metric that only rises, with one label. */
     public void counter(String name, String description, String label, String value, DoubleSupplier current) {
+        counter(name, description, Map.of(label, value), current);
+    }
+
+    /** Registers a metric that only rises, with labels. */
+    public void counter(String name, String description, Map<String, String> labels, DoubleSupplier current) {
         // The function holds the supplier, as above.
-        FunctionCounter.builder(name, registry, any -> current.getAsDouble())
-                .description(description)
-                .tag(label, value)
-                .register(registry);
+        FunctionCounter.Builder<?> counter = FunctionCounter.builder(name, registry, any -> current.getAsDouble())
+                .description(description);
+        labels.forEach(counter::tag);
+        counter.register(registry);
     }
 
     /** Registers a metric of one shard. */

@@ -3,6 +3,7 @@ package io.millrace.broker.config;
 import io.millrace.broker.cluster.Address;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.BrokerDetails;
+import io.millrace.objects.StoreSettings;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -188,7 +189,7 @@ public final class ConfigLoader {
                         value(Settings.REWRITE_RATE),
                         value(Settings.SCRUB_RATE),
                         value(Settings.SCRUB_INTERVAL)),
-                backup(),
+                new BackupConfig(objectStore(), value(Settings.BACKUP_INTERVAL), value(Settings.BACKUP_RETENTION)),
                 new BrokerConfig.Limits(
                         Math.toIntExact(value(Settings.MAX_BATCH_BYTES)),
                         Math.toIntExact(valueOrComputed(Settings.AMQP_MAX_MESSAGE_BYTES, automaticAmqpBodyBytes())),
@@ -297,17 +298,20 @@ public final class ConfigLoader {
                 value(Settings.AMQP_KEEP_DONE_BYTES));
     }
 
-    private BackupConfig backup() {
+    private @Nullable StoreSettings objectStore() {
         String url = value(Settings.OBJECT_STORE_URL);
-        return new BackupConfig(
-                url.isEmpty() || url.contains("://")
-                        ? url
-                        : absolute(url).normalize().toString(),
-                value(Settings.OBJECT_STORE_ENDPOINT),
-                value(Settings.OBJECT_STORE_REGION),
-                value(Settings.OBJECT_STORE_AUTHENTICATION),
-                value(Settings.BACKUP_INTERVAL),
-                value(Settings.BACKUP_RETENTION));
+        String authentication = Settings.OBJECT_STORE_AUTHENTICATION.print(value(Settings.OBJECT_STORE_AUTHENTICATION));
+        try {
+            return url.isEmpty()
+                    ? null
+                    : new StoreSettings(
+                            url.contains(":/") ? url : absolute(url).toString(),
+                            value(Settings.OBJECT_STORE_ENDPOINT),
+                            value(Settings.OBJECT_STORE_REGION),
+                            authentication);
+        } catch (IllegalArgumentException e) {
+            throw Settings.OBJECT_STORE_URL.refused(String.valueOf(e.getMessage()));
+        }
     }
 
     private BrokerConfig.Oidc oidc() {

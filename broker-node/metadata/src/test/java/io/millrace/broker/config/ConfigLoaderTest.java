@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.BrokerDetails;
+import io.millrace.objects.StoreSettings;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,13 +34,7 @@ final class ConfigLoaderTest {
                         new BrokerConfig.Peers(List.of(), "127.0.0.1", "", 7072, 7073, 7074),
                         new BrokerConfig.Copies(200_000, 2L << 30, 64L << 20, Duration.ofMinutes(5), 80),
                         new BrokerConfig.Storage(2, 256L << 20, 1L << 30, 32L << 20, 8L << 20, Duration.ofDays(1)),
-                        new BackupConfig(
-                                "",
-                                "",
-                                "us-east-1",
-                                Settings.StoreCredentials.KEYS,
-                                Duration.ofMinutes(1),
-                                Duration.ofDays(7)),
+                        new BackupConfig(null, Duration.ofMinutes(1), Duration.ofDays(7)),
                         new BrokerConfig.Limits(
                                 16 << 20,
                                 64 << 20,
@@ -146,6 +141,21 @@ final class ConfigLoaderTest {
     @Test
     void everyKeyHasAnEnvironmentVariableOfItsOwn() {
         assertThat(Settings.all().stream().map(Setting::environmentVariable)).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void checksTheObjectStore() {
+        assertThat(loader().set("object-store.url=s3://bucket/prefix/")
+                        .set("object-store.authentication=web-identity")
+                        .load()
+                        .backup()
+                        .store())
+                .isEqualTo(new StoreSettings("s3://bucket/prefix", "", "us-east-1", "web-identity"));
+        assertThatExceptionOfType(ConfigException.class)
+                .isThrownBy(() ->
+                        loader().set("object-store.url=s3://key:s3cret@bucket").load())
+                .withMessageContaining("object-store.url")
+                .withMessageNotContaining("s3cret");
     }
 
     @Test

@@ -1,9 +1,13 @@
 package io.millrace.broker.process;
 
 import io.millrace.broker.cluster.Uptime;
+import io.millrace.objects.StoreSettings;
+import io.millrace.objects.store.ObjectStore;
 import io.millrace.storage.FailStop;
 import io.millrace.time.Time;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -19,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param failStop called when durability can no longer be guaranteed; in a process of its own it halts the process
  * @param usableBytes of the file system that a directory is on
  * @param uptime of the machine, which measures outages; null where it is not known
+ * @param objectStores opens the object store, with the credentials of the process
  */
 public record Environment(
         Time time,
@@ -27,8 +32,9 @@ public record Environment(
         FailStop failStop,
         ToLongFunction<Path> usableBytes,
         long pid,
-        Supplier<@Nullable Uptime> uptime) {
-    /** Creates the environment of a machine whose uptime is not known. */
+        Supplier<@Nullable Uptime> uptime,
+        Function<StoreSettings, ObjectStore> objectStores) {
+    /** Creates the environment of a machine whose uptime is not known, and that has no credentials for S3. */
     public Environment(
             Time time,
             LongSupplier nanos,
@@ -36,6 +42,6 @@ public record Environment(
             FailStop failStop,
             ToLongFunction<Path> usableBytes,
             long pid) {
-        this(time, nanos, random, failStop, usableBytes, pid, () -> null);
+        this(time, nanos, random, failStop, usableBytes, pid, () -> null, settings -> settings.open(Map.of()));
     }
 }

@@ -64,6 +64,21 @@ public record BackupState(
         return begun.isEmpty() ? 0 : begun.get(begun.size() - 1).number();
     }
 
+    /** Returns the number from which on the tokens of this cluster's backups are known. */
+    public long firstKnownNumber() {
+        return begun.isEmpty() ? 0 : begun.get(0).number();
+    }
+
+    /** Whether a manifest in the current repository proves that another cluster writes there. */
+    public boolean isForeign(Begun manifest) {
+        return manifest.number() >= firstKnownNumber() && !begun.contains(manifest);
+    }
+
+    /** Returns the state without what the routine of backups changes. */
+    public BackupState withoutProgress() {
+        return new BackupState(Map.of(), repositories, current, List.of(), 0, false, erasures, restore);
+    }
+
     /** @param url empty: the broker has none */
     public BackupState withUrl(int broker, String url) {
         Map<Integer, String> next = new HashMap<>(urls);
@@ -136,9 +151,9 @@ public record BackupState(
                         restore);
     }
 
-    /** Has no effect if the cluster has left that repository. */
-    public BackupState fence(int repository) {
-        return repository != current || current == 0
+    /** Has no effect if the cluster has left that repository, or if the manifest is not {@linkplain #isForeign foreign}. */
+    public BackupState fence(int repository, Begun manifest) {
+        return repository != current || current == 0 || !isForeign(manifest)
                 ? this
                 : new BackupState(urls, repositories, current, begun, oldestKept, true, erasures, restore);
     }

@@ -295,6 +295,14 @@ public record ClusterImage(
                 .build();
     }
 
+    /** Returns what a restore would use. Two images need the same restore point if these are equal. */
+    public ClusterImage restorable() {
+        return next().version(0)
+                .brokers(EMPTY.brokers)
+                .backups(backups.withoutProgress())
+                .build();
+    }
+
     /** Returns a builder of the next version, for the pure transitions. */
     public Builder next() {
         return new Builder();

@@ -50,6 +50,14 @@ final class BackupRowsTest {
         return command().setBegin(BackupRow.Begun.newBuilder().setNumber(number).setToken(100 + number));
     }
 
+    /** Reports a manifest with the token of {@link #begin} in the first repository. */
+    private static BackupCommand.Builder fence(long number) {
+        return command()
+                .setFence(BackupCommand.Fence.newBuilder()
+                        .setRepository(1)
+                        .setManifest(begin(number).getBegin()));
+    }
+
     private static BackupCommand.Builder erased(UUID topic) {
         return command().setErasedTopic(IdBytes.of(topic));
     }
@@ -94,7 +102,7 @@ final class BackupRowsTest {
             begin(2),
             cleaned(2),
             command().setKeepFrom(1),
-            command().setFence(1)
+            fence(9)
         };
         ClusterImage image = after(bare, commands);
         List<String> lines = new ArrayList<>();
@@ -140,8 +148,20 @@ final class BackupRowsTest {
     }
 
     @Test
+    void onlyAManifestOfAnotherWriterFences() {
+        ClusterImage image = after(bare, putRepository(FIRST, 0), begin(5), begin(6));
+        BackupCommand.Builder otherToken = fence(6);
+        otherToken.getFenceBuilder().getManifestBuilder().setToken(1);
+
+        assertThat(apply(image, fence(6))).isInstanceOf(Outcome.Unchanged.class);
+        assertThat(apply(image, fence(4))).as("its token is forgotten").isInstanceOf(Outcome.Unchanged.class);
+        assertThat(after(image, fence(7)).backups().isFenced()).isTrue();
+        assertThat(after(image, otherToken).backups().isFenced()).isTrue();
+    }
+
+    @Test
     void onlyANewRepositoryLiftsTheFence() {
-        ClusterImage fenced = after(started, command().setFence(1));
+        ClusterImage fenced = after(started, fence(9));
         assertThat(apply(fenced, begin(2))).isInstanceOf(Outcome.Refused.class);
         assertThat(apply(fenced, command().setKeepFrom(1))).isInstanceOf(Outcome.Refused.class);
         assertThat(apply(fenced, putRepository(SECOND, 0))).isInstanceOf(Outcome.Refused.class);
@@ -149,7 +169,7 @@ final class BackupRowsTest {
         ClusterImage moved = after(fenced, putRepository(SECOND, 1), begin(2));
 
         assertThat(moved.backups().repositories()).containsExactly(FIRST, SECOND);
-        assertThat(apply(moved, command().setFence(1))).isInstanceOf(Outcome.Unchanged.class);
+        assertThat(apply(moved, fence(9))).isInstanceOf(Outcome.Unchanged.class);
         assertThat(apply(moved, putRepository(FIRST, 2))).isInstanceOf(Outcome.Refused.class);
     }
 

@@ -28,7 +28,10 @@ public final class BackupCodec {
             case BEGIN -> state.begin(begun(command.getBegin()));
             case TAKE_SNAPSHOT -> state.snapshot(command.getTakeSnapshot());
             case KEEP_FROM -> state.keepFrom(command.getKeepFrom());
-            case FENCE -> state.fence(command.getFence());
+            case FENCE ->
+                state.fence(
+                        command.getFence().getRepository(),
+                        begun(command.getFence().getManifest()));
             case ERASED_TOPIC -> state.erased(IdBytes.id(command.getErasedTopic()));
             case CLEANED ->
                 state.cleaned(

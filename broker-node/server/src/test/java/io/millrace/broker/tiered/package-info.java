@@ -1,0 +1,4 @@
+@NullMarked
+package io.millrace.broker.tiered;
+
+import org.jspecify.annotations.NullMarked;

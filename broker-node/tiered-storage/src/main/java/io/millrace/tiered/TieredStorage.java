@@ -1,0 +1,79 @@
+package io.millrace.tiered;
+
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.internal.v1.BackupStatus;
+import io.millrace.internal.v1.ManageBackupRequest.Action;
+import io.millrace.tiered.backup.BackupCommands;
+import io.millrace.tiered.backup.StoreRegistration;
+import io.millrace.tiered.repository.Repositories;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Backups as front ends use them, on any broker. Each method checks the caller's rights, and changes are audited. Thread
+ * safe; calls block, and fail with a {@link io.millrace.error.FaultException}.
+ */
+public final class TieredStorage {
+    /** That of a broker without an object store. */
+    public static final TieredStorage OFF = new TieredStorage(null);
+
+    private final @Nullable Parts parts;
+
+    /** What a broker with an object store has. */
+    public record Parts(Repositories repositories, StoreRegistration registration, BackupCommands commands) {}
+
+    public TieredStorage(@Nullable Parts parts) {
+        this.parts = parts;
+    }
+
+    private Parts parts() {
+        if (parts == null) {
+            throw Faults.failed(
+                    ErrorCode.INVALID_CONFIG,
+                    Repositories.RESOURCE,
+                    "This broker has no object store. Set object-store.url on all brokers, and restart them.");
+        }
+        return parts;
+    }
+
+    public BackupStatus status(Caller caller) {
+        caller.require(Operation.MONITOR, Resource.CLUSTER);
+        return parts == null
+                ? BackupStatus.getDefaultInstance()
+                : parts.commands().status();
+    }
+
+    /** Takes a restore point that has every change before the call. */
+    public BackupStatus create(Caller caller) {
+        return run(caller, Action.CREATE);
+    }
+
+    /** Takes a restore point without erased records, and deletes everything before it that no lock keeps. */
+    public BackupStatus prune(Caller caller) {
+        return run(caller, Action.PRUNE);
+    }
+
+    /** Continues in a new repository, to which the next backups copy the data. That lifts a fence. */
+    public BackupStatus init(Caller caller) {
+        return run(caller, Action.INIT);
+    }
+
+    private BackupStatus run(Caller caller, Action action) {
+        return caller.administer(Operation.ALTER, Resource.CLUSTER, false)
+                .with("backup " + action.name().toLowerCase(Locale.ROOT))
+                .get(() -> {
+                    parts().registration().register(); // the cluster may just have been finalized
+                    return parts().commands().run(action);
+                });
+    }
+
+    /** Returns the object store, for an administrator. */
+    public Repositories repositories(Caller caller) {
+        var unused = caller.administer(Operation.DESCRIBE, Resource.CLUSTER, false);
+        return parts().repositories();
+    }
+}

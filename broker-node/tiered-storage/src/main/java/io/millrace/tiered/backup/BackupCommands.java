@@ -1,0 +1,82 @@
+package io.millrace.tiered.backup;
+
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.RetryPolicy;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultCodec;
+import io.millrace.error.FaultException;
+import io.millrace.internal.v1.BackupStatus;
+import io.millrace.internal.v1.ManageBackupRequest;
+import io.millrace.internal.v1.ManageBackupRequest.Action;
+import io.millrace.internal.v1.ManageBackupResponse;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.tiered.repository.Repositories;
+import java.time.Duration;
+import java.util.UUID;
+
+/** Sends the commands of administrators to the {@link BackupCoordinator}, from any broker. Thread safe; calls block. */
+public record BackupCommands(BackupServices services) {
+    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration MAX_WAIT = Duration.ofHours(1);
+
+    /** Returns the status. If the leader of the metadata cannot have one, it contains the reason. */
+    public BackupStatus status() {
+        Repositories repositories = services.repositories();
+        ClusterImage image = repositories.image().get();
+        Fault disagreement = repositories.disagreement(image);
+        try {
+            if (image.formats() >= Formats.THIRD) {
+                return call(ManageBackupRequest.getDefaultInstance()).getStatus();
+            }
+        } catch (FaultException e) {
+            if (disagreement == null) {
+                throw e;
+            }
+        }
+        return BackupStatus.newBuilder()
+                .setState(BackupStatus.State.WAITING)
+                .setUrl(repositories.url())
+                .setError(disagreement == null ? "" : disagreement.message())
+                .build();
+    }
+
+    /** Runs a command, and returns the status after it. A new leader of the metadata repeats the command. */
+    public BackupStatus run(Action action) {
+        Fault disagreement = services.repositories()
+                .disagreement(services.repositories().image().get());
+        if (disagreement != null) {
+            throw disagreement.asException();
+        }
+        ManageBackupRequest request = ManageBackupRequest.newBuilder()
+                .setAction(action)
+                .setId(IdBytes.of(
+                        new UUID(services.random().nextLong(), services.random().nextLong())))
+                .build();
+        long deadline = services.now() + MAX_WAIT.toNanos();
+        do {
+            ManageBackupResponse response = call(request);
+            if (response.hasFailure()) {
+                throw FaultCodec.decode(response.getFailure()).asException();
+            }
+            if (response.getDone()) {
+                return response.getStatus();
+            }
+        } while (services.now() - deadline < 0);
+        throw Faults.unknown(
+                ErrorCode.UNKNOWN_OUTCOME,
+                Repositories.RESOURCE,
+                "Timed out waiting for the backup command, which continues. See: millrace backup status");
+    }
+
+    private ManageBackupResponse call(ManageBackupRequest request) {
+        LeaderClient leaders = services.leaders();
+        RetryPolicy policy = leaders.failover(services.now() + CALL_TIMEOUT.toNanos());
+        return leaders.call(ShardEntry.METADATA_SHARD, policy, PeerServiceGrpc.getManageBackupMethod(), request);
+    }
+}

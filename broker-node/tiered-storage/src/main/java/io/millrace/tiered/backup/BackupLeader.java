@@ -1,0 +1,225 @@
+package io.millrace.tiered.backup;
+
+import com.google.common.collect.Comparators;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.backup.codec.BackupCodec;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.error.Fault;
+import io.millrace.internal.v1.BackupStatus;
+import io.millrace.objects.format.Manifest;
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.format.Repository;
+import io.millrace.tiered.backup.StatusBoard.Work;
+import io.millrace.tiered.repository.StoreFaults;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Decides when backups and garbage collections run, in one term of the metadata's leader. Each method names the thread
+ * that calls it.
+ */
+final class BackupLeader {
+    private static final Duration CLEANUP_INTERVAL = Duration.ofHours(1);
+
+    /** Maximum pause after a failure, so that an election does not cost a whole interval. */
+    private static final Duration BACKUP_RETRY = Duration.ofSeconds(10);
+
+    private static final Duration CLEANUP_RETRY = Duration.ofMinutes(2);
+
+    private final BackupServices services;
+    private final MetadataTerm term;
+    private final RepositoryOwnership ownership;
+    private final StatusBoard status;
+    private final BackupSequence backups;
+    private final Cleanup cleanup;
+
+    /** The id of the first repository. All attempts use it, so that they leave one at most. */
+    private final UUID firstRepository;
+
+    /** The number of the repository whose restore points were listed. */
+    private volatile int listed;
+
+    /** The number of the repository of the last cleanup. A new one gets a cleanup at once, which starts the copy. */
+    private int cleaned;
+
+    private long nextBackupNanos;
+    private long nextCleanupNanos;
+
+    BackupLeader(BackupServices services, MetadataTerm term) {
+        this.services = services;
+        this.term = term;
+        this.ownership = new RepositoryOwnership(services, term);
+        this.status = new StatusBoard(term.nowMillis());
+        this.backups = new BackupSequence(services, term, status);
+        this.cleanup = new Cleanup(services, term, backups, status);
+        this.firstRepository =
+                new UUID(services.random().nextLong(), services.random().nextLong());
+        this.nextBackupNanos = services.now();
+        this.nextCleanupNanos = services.now();
+    }
+
+    MetadataTerm term() {
+        return term;
+    }
+
+    /** On the thread of the backups. */
+    void backUpIfDue() {
+        long began = services.now();
+        if (began - nextBackupNanos < 0) {
+            return;
+        }
+        Fault disagreement = services.repositories().disagreement(term.image());
+        if (disagreement != null) {
+            status.ended(Work.BACKUP, disagreement.message(), term.nowMillis());
+            return; // the check is cheap, so the next tick repeats it
+        }
+        nextBackupNanos = began + services.interval().toNanos();
+        try {
+            reporting(Work.BACKUP, () -> {
+                if (!prepare()) {
+                    backUp();
+                }
+                return true;
+            });
+        } catch (RuntimeException e) {
+            nextBackupNanos =
+                    began + Comparators.min(services.interval(), BACKUP_RETRY).toNanos();
+        }
+    }
+
+    /** A cluster that never had a topic takes no restore point, so a new one does not hide that of the cluster it replaces. */
+    private void backUp() {
+        ownership.lockIfFenced();
+        if (term.image().topics().all().isEmpty() && term.state().lastNumber() == 0) {
+            status.unchanged(term.nowMillis());
+        } else {
+            backups.takeIfChanged();
+        }
+    }
+
+    /** Creates the first repository, and lists its restore points. Returns true if that has put off the next backup. */
+    private boolean prepare() {
+        if (term.state().current() == 0) {
+            ownership.moveTo(firstRepository);
+        }
+        BackupState state = term.state();
+        if (listed == state.current()) {
+            return false;
+        }
+        List<ManifestId> points =
+                ownership.current(state).manifests(state.oldestKept()).toList();
+        status.listed(points);
+        listed = state.current();
+        if (state.isFenced() || (points.isEmpty() && state.lastNumber() > 0)) {
+            return false;
+        }
+        long ageMillis = points.isEmpty()
+                ? 0
+                : Math.max(0, term.nowMillis() - points.get(points.size() - 1).timeMillis());
+        long leftMillis = services.interval().toMillis() - ageMillis;
+        if (leftMillis > 0) {
+            nextBackupNanos = services.now() + TimeUnit.MILLISECONDS.toNanos(leftMillis);
+        }
+        return leftMillis > 0;
+    }
+
+    /** Takes a restore point now. On the thread of the backups. */
+    Manifest create() {
+        return reporting(Work.BACKUP, () -> {
+            var unused = prepare();
+            return backups.take();
+        });
+    }
+
+    /** Continues in a new repository. On the thread of the backups. */
+    void init(UUID repository) {
+        ownership.moveTo(repository);
+        backups.vacate(List.of());
+        var unused = prepare();
+        status.ended(Work.BACKUP, null, term.nowMillis());
+        status.ended(Work.CLEANUP, null, term.nowMillis());
+        nextBackupNanos = services.now();
+    }
+
+    /** On the thread of the cleanup. A repository without a restore point has nothing to collect. */
+    void cleanUpIfDue() {
+        long began = services.now();
+        int repository = listed;
+        BackupStatus now = status();
+        boolean isDue = began - nextCleanupNanos >= 0 || cleaned != repository;
+        if (!isDue || now.getState() != BackupStatus.State.ACTIVE || !now.hasNewest()) {
+            return;
+        }
+        cleaned = repository;
+        Duration interval =
+                Comparators.min(CLEANUP_INTERVAL, services.retention().dividedBy(2));
+        try {
+            reporting(Work.CLEANUP, () -> {
+                cleanup.run();
+                return true;
+            });
+            nextCleanupNanos = services.now() + interval.toNanos();
+        } catch (RuntimeException e) {
+            nextCleanupNanos =
+                    services.now() + Comparators.min(interval, CLEANUP_RETRY).toNanos();
+        }
+    }
+
+    /** See {@link Cleanup#prune}. On the thread of the cleanup. */
+    void prune(Supplier<Manifest> backup) {
+        if (term.state().current() == 0) {
+            var unused = backup.get();
+        }
+        cleanup.prune(backup);
+        status.ended(Work.CLEANUP, null, term.nowMillis());
+    }
+
+    @CanIgnoreReturnValue
+    private <T> T reporting(Work work, Supplier<T> step) {
+        try {
+            T result = step.get();
+            status.ended(work, null, term.nowMillis());
+            return result;
+        } catch (RuntimeException e) {
+            Fault fault = StoreFaults.of(e);
+            if (term.isCurrent()) {
+                status.ended(work, fault.message(), term.nowMillis());
+            }
+            throw fault.asException();
+        }
+    }
+
+    /** Returns a future that completes when the status has the restore points, or the reason why it lacks them. */
+    CompletableFuture<?> known() {
+        return status.known();
+    }
+
+    /** On any thread; sends no request. */
+    BackupStatus status() {
+        ClusterImage image = term.image();
+        BackupState state = image.backups();
+        BackupStatus.Builder now = status.status(term.nowMillis())
+                .setUrl(services.repositories().url())
+                .setIntervalMillis(services.interval().toMillis())
+                .setRetentionMillis(services.retention().toMillis())
+                .addAllErasures(BackupCodec.row(state).getErasuresList());
+        if (state.current() != 0) {
+            Repository repository = ownership.current(state);
+            now.setRepository(repository.id());
+        }
+        Fault obstacle = services.repositories().obstacle(image);
+        if (obstacle == null) {
+            return now.setState(BackupStatus.State.ACTIVE).build();
+        }
+        if (now.getError().isEmpty()) {
+            now.setError(obstacle.message()).setErrorSinceMillis(term.nowMillis());
+        }
+        return now.setState(state.isFenced() ? BackupStatus.State.FENCED : BackupStatus.State.WAITING)
+                .build();
+    }
+}

@@ -1,0 +1,221 @@
+package io.millrace.tiered.backup;
+
+import com.google.common.collect.Iterables;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.snapshot.MetadataSnapshot;
+import io.millrace.common.Faults;
+import io.millrace.internal.v1.AwaitBackupResponse;
+import io.millrace.internal.v1.BackupCommand;
+import io.millrace.internal.v1.BackupRow;
+import io.millrace.internal.v1.StartBackupRequest;
+import io.millrace.objects.format.Manifest;
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.format.ObjectId;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.format.SnapshotPart;
+import io.millrace.objects.format.SnapshotWriter;
+import io.millrace.storage.PackId;
+import io.millrace.tiered.repository.Repositories;
+import io.millrace.tiered.upload.PartMessages;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/** Takes the backups of one term of the metadata's leader. One thread takes them; the other methods are thread safe. */
+final class BackupSequence {
+    /** How far ahead each attempt schedules its snapshot. Only an attempt that missed its instant is repeated. */
+    private static final List<Duration> LEADS =
+            List.of(Duration.ofMillis(100), Duration.ofSeconds(1), Duration.ofSeconds(1));
+
+    private static final int MAX_VACATED = 2_000;
+    private static final int MAX_SHOWN_CAUSES = 3;
+
+    private final BackupServices services;
+    private final MetadataTerm term;
+    private final RepositoryOwnership ownership;
+    private final BrokerCalls calls;
+    private final StatusBoard status;
+    private final AtomicBoolean wantsFull = new AtomicBoolean();
+
+    @GuardedBy("vacating")
+    private final Set<PackId> vacating = new LinkedHashSet<>();
+
+    /** The last restore point that this term wrote or tried to write. */
+    private @Nullable Point last;
+
+    /** @param metadata {@linkplain ClusterImage#restorable without} what each backup changes */
+    private record Point(
+            Manifest manifest,
+            boolean isWritten,
+            ClusterImage metadata,
+            Map<Integer, AwaitBackupResponse.Shard> shards) {}
+
+    BackupSequence(BackupServices services, MetadataTerm term, StatusBoard status) {
+        this.services = services;
+        this.term = term;
+        this.ownership = new RepositoryOwnership(services, term);
+        this.calls = new BrokerCalls(services, term);
+        this.status = status;
+    }
+
+    /** Has the next backups upload the live blocks of these packs again, instead of those chosen earlier. */
+    void vacate(Iterable<PackId> packs) {
+        synchronized (vacating) {
+            vacating.clear();
+            packs.forEach(vacating::add);
+        }
+    }
+
+    /** Returns the packs that the next backup is to vacate. */
+    List<PackId> nextVacated() {
+        synchronized (vacating) {
+            return vacating.stream().limit(MAX_VACATED).toList();
+        }
+    }
+
+    /** Makes the next restore point independent of all earlier snapshots. */
+    void forgetSnapshots() {
+        wantsFull.set(true);
+    }
+
+    /** Takes a restore point, unless the last one is current; the store then gets no request. */
+    void takeIfChanged() {
+        var unused = ownership.writable();
+        long asOfMillis = term.nowMillis();
+        Map<Integer, BrokerCalls.Leader> leaders = leaders();
+        if (isCurrent(leaders) && !wantsFull.get() && nextVacated().isEmpty()) {
+            status.unchanged(asOfMillis);
+        } else {
+            var unusedPoint = take();
+        }
+    }
+
+    private Map<Integer, BrokerCalls.Leader> leaders() {
+        Map<Integer, BrokerCalls.Leader> leaders = calls.leaders();
+        status.backlog(leaders.values().stream()
+                .mapToLong(leader -> leader.shard().getBacklogBytes())
+                .sum());
+        return leaders;
+    }
+
+    private boolean isCurrent(Map<Integer, BrokerCalls.Leader> leaders) {
+        Point point = last;
+        return point != null
+                && point.isWritten()
+                && point.metadata().equals(term.image().restorable())
+                && point.shards().values().stream().allMatch(report -> {
+                    BrokerCalls.Leader leader = leaders.get(report.getId());
+                    return leader != null
+                            && leader.shard().getTerm() == report.getTerm()
+                            && leader.shard().getChangedIndex() <= report.getRaftIndex();
+                });
+    }
+
+    /** Takes a restore point, or throws why that failed. */
+    Manifest take() {
+        boolean isFull = wantsFull.getAndSet(false);
+        try {
+            return take(isFull);
+        } catch (RuntimeException e) {
+            wantsFull.compareAndSet(false, isFull);
+            throw e;
+        }
+    }
+
+    private Manifest take(boolean isFull) {
+        for (int attempt = 0; ; attempt++) {
+            Repository repository = ownership.writable();
+            var unused = ownership.checkedManifests(repository, Long.MAX_VALUE);
+            Map<Integer, BrokerCalls.Leader> leaders = leaders();
+            BackupState.Begun begun = begin();
+            List<PackId> vacated = nextVacated();
+            ConsistentSnapshot snapshot = ConsistentSnapshot.take(
+                    calls, leaders, request(begun.number(), repository, isFull, vacated), LEADS.get(attempt));
+            if (snapshot.failures().isEmpty() && snapshot.misses().isEmpty()) {
+                Manifest manifest = write(repository, begun, snapshot, isFull);
+                if (snapshot.shards().values().stream().allMatch(AwaitBackupResponse.Shard::getVacated)) {
+                    synchronized (vacating) {
+                        vacated.forEach(vacating::remove);
+                    }
+                }
+                return manifest;
+            }
+            if (!snapshot.failures().isEmpty() || attempt == LEADS.size() - 1) {
+                Iterable<String> causes = Iterables.concat(snapshot.failures(), snapshot.misses());
+                throw Faults.unavailable(
+                        Repositories.RESOURCE,
+                        "The backup has no restore point. "
+                                + String.join(" ", Iterables.limit(causes, MAX_SHOWN_CAUSES)));
+            }
+        }
+    }
+
+    private BackupState.Begun begin() {
+        BackupState.Begun begun = new BackupState.Begun(
+                term.state().lastNumber() + 1, services.random().nextLong());
+        term.change(BackupCommand.newBuilder()
+                .setBegin(BackupRow.Begun.newBuilder().setNumber(begun.number()).setToken(begun.token())));
+        return begun;
+    }
+
+    private StartBackupRequest request(long number, Repository repository, boolean isFull, List<PackId> vacated) {
+        UUID id = UUID.fromString(repository.id());
+        StartBackupRequest.Builder request = StartBackupRequest.newBuilder()
+                .setNumber(number)
+                .setRepository(term.state().numberOf(id))
+                .setRepositoryId(IdBytes.of(id))
+                .setFull(isFull);
+        vacated.forEach(pack -> request.addVacatedBuilder()
+                .setRepository(pack.repository())
+                .setNumber(pack.backup())
+                .setRandom(pack.random()));
+        return request.build();
+    }
+
+    private Manifest write(
+            Repository repository, BackupState.Begun begun, ConsistentSnapshot snapshot, boolean isFull) {
+        ClusterImage restorable = snapshot.metadata().restorable();
+        Point before = last;
+        List<SnapshotPart> metadata;
+        if (!isFull && before != null && before.metadata().equals(restorable)) {
+            metadata = before.manifest().metadata();
+        } else {
+            SnapshotWriter writer = new SnapshotWriter(
+                    repository,
+                    () -> new ObjectId(begun.number(), services.random().nextLong()));
+            MetadataSnapshot.write(snapshot.metadata(), writer::add);
+            metadata = writer.finish();
+        }
+        BackupState state = snapshot.metadata().backups();
+        Map<Integer, String> used = new HashMap<>(Map.of(state.current(), repository.id()));
+        List<Manifest.ShardSnapshot> shards = new ArrayList<>();
+        for (AwaitBackupResponse.Shard report : snapshot.shards().values()) {
+            report.getRepositoriesList()
+                    .forEach(number -> used.put(
+                            number, state.repositories().get(number - 1).toString()));
+            shards.add(new Manifest.ShardSnapshot(
+                    report.getId(),
+                    PartMessages.decode(report.getFullList()),
+                    PartMessages.decode(report.getDifferentialList())));
+        }
+        Manifest manifest = new Manifest(
+                new ManifestId(begun.number(), snapshot.timeMillis(), begun.token()), used, metadata, shards);
+        // The manifest may exist after a failure. Garbage collection then keeps only its parts, so only those are
+        // reused.
+        last = new Point(manifest, false, restorable, snapshot.shards());
+        repository.putManifest(manifest);
+        last = new Point(manifest, true, restorable, snapshot.shards());
+        status.written(manifest.id());
+        return manifest;
+    }
+}

@@ -1,0 +1,28 @@
+package io.millrace.tiered.backup;
+
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.tiered.repository.Repositories;
+import java.time.Duration;
+import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * What the coordination of backups uses.
+ *
+ * @param isReachable whether a broker responds to its heartbeats
+ * @param lateWrites how long after its request an object can still appear in the store
+ */
+public record BackupServices(
+        Repositories repositories,
+        LeaderClient leaders,
+        IntPredicate isReachable,
+        Duration interval,
+        Duration retention,
+        Duration lateWrites,
+        RandomGenerator random,
+        LongSupplier nanos) {
+    long now() {
+        return nanos.getAsLong();
+    }
+}

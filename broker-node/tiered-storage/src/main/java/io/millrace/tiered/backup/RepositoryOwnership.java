@@ -1,0 +1,141 @@
+package io.millrace.tiered.backup;
+
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.error.Fault;
+import io.millrace.internal.v1.BackupCommand;
+import io.millrace.internal.v1.BackupRow;
+import io.millrace.objects.format.Lock;
+import io.millrace.objects.format.Manifest;
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.format.ObjectId;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.tiered.repository.Repositories;
+import java.util.List;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes sure that the cluster has a repository, and is its only writer. Thread safe; calls block.
+ *
+ * <p>A fenced cluster locks what it has written, because the other writer would collect it. Clones have the same cluster
+ * id, so a lock is identified by its random part: the cluster's last token, and once the cluster has a new repository,
+ * a part of that id.
+ */
+record RepositoryOwnership(BackupServices services, MetadataTerm term) {
+    private static final Logger LOG = LoggerFactory.getLogger(RepositoryOwnership.class);
+    private static final String FENCED = "fenced";
+
+    private Repositories repositories() {
+        return services.repositories();
+    }
+
+    /** Throws why the cluster may not write; else returns its repository. */
+    Repository writable() {
+        var image = term.image();
+        Fault obstacle = repositories().obstacle(image);
+        if (obstacle != null) {
+            throw obstacle.asException();
+        }
+        return current(image.backups());
+    }
+
+    Repository current(BackupState state) {
+        return repositories().get(state.repositories().get(state.current() - 1));
+    }
+
+    /** Creates a repository, and continues in it. If the cluster has that one already, nothing changes. */
+    void moveTo(UUID id) {
+        Fault disagreement = repositories().disagreement(term.image());
+        if (disagreement != null) {
+            throw disagreement.asException();
+        }
+        BackupState before = term.state();
+        if (before.numberOf(id) != 0) {
+            return;
+        }
+        repositories().get(id).create(term.clusterId());
+        new BrokerCalls(services, term).probe(id);
+        boolean locks = before.isFenced() && current(before).exists();
+        if (locks) {
+            lock(before, new ObjectId(before.lastNumber(), id.getLeastSignificantBits()));
+        }
+        term.change(BackupCommand.newBuilder()
+                .setPutRepository(BackupCommand.PutRepository.newBuilder()
+                        .setId(IdBytes.of(id))
+                        .setReplaced(before.current())));
+        LOG.info(
+                "Backups are written to repository {} in {}", id, repositories().url());
+        if (locks) {
+            current(before).delete(current(before).lockKey(fenceLock(before)));
+        }
+    }
+
+    /**
+     * Returns the restore points from a number on. Fences the cluster, and throws, if it has not written one of the
+     * recent ones.
+     */
+    List<ManifestId> checkedManifests(Repository repository, long fromNumber) {
+        BackupState before = term.state();
+        List<ManifestId> points = repository
+                .manifests(Math.min(fromNumber, before.firstKnownNumber()))
+                .toList();
+        for (ManifestId point : points) {
+            if (term.state().isForeign(new BackupState.Begun(point.number(), point.token()))) {
+                // The metadata decides again, since this broker's copy may lack the backups of a later leader.
+                term.change(BackupCommand.newBuilder()
+                        .setFence(BackupCommand.Fence.newBuilder()
+                                .setRepository(before.numberOf(UUID.fromString(repository.id())))
+                                .setManifest(BackupRow.Begun.newBuilder()
+                                        .setNumber(point.number())
+                                        .setToken(point.token()))));
+                lockIfFenced();
+                var unused = writable();
+            }
+        }
+        return points;
+    }
+
+    /** Writes the lock of a fenced cluster, unless it exists. */
+    void lockIfFenced() {
+        BackupState state = term.state();
+        if (state.isFenced() && !current(state).lockIds().contains(fenceLock(state))) {
+            lock(state, fenceLock(state));
+        }
+    }
+
+    private static ObjectId fenceLock(BackupState state) {
+        List<BackupState.Begun> begun = state.begun();
+        return new ObjectId(
+                state.lastNumber(),
+                begun.isEmpty() ? 0 : begun.get(begun.size() - 1).token());
+    }
+
+    private void lock(BackupState state, ObjectId id) {
+        current(state).putLock(new Lock(id, term.clusterId(), term.nowMillis(), FENCED));
+    }
+
+    /** Deletes the cluster's locks in former repositories that its oldest restore point no longer uses. */
+    void unlockUnused(Manifest oldest) {
+        List<UUID> all = term.state().repositories();
+        for (UUID id : all) {
+            Repository former = repositories().get(id);
+            if (oldest.repositories().containsValue(former.id())) {
+                continue;
+            }
+            try {
+                for (ObjectId lock : former.lockIds()) {
+                    if (all.stream().anyMatch(own -> own.getLeastSignificantBits() == lock.random())) {
+                        former.delete(former.lockKey(lock));
+                    }
+                }
+            } catch (ObjectStoreException e) {
+                if (e.kind() != ObjectStoreException.Kind.NO_STORE) { // an unused repository may be deleted
+                    throw e;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package io.millrace.tiered.backup;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.internal.v1.BackupStatus;
+import io.millrace.objects.format.Lock;
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.format.Repository;
+import io.millrace.tiered.gc.PackSurvey;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What the leader of the metadata has learned about the backups in its term. It logs each new failure. Thread safe. */
+final class StatusBoard {
+    private static final Logger LOG = LoggerFactory.getLogger(StatusBoard.class);
+    private static final int MAX_SHOWN_LOCKS = 100;
+
+    /** Work that fails and recovers on its own. */
+    enum Work {
+        BACKUP("Backup"),
+        CLEANUP("Garbage collection of backups");
+
+        private final String text;
+
+        Work(String text) {
+            this.text = text;
+        }
+    }
+
+    private record Failure(String message, long sinceMillis) {}
+
+    @GuardedBy("this")
+    private final BackupStatus.Builder known = BackupStatus.newBuilder();
+
+    @GuardedBy("this")
+    private final Map<Work, Failure> failures = new EnumMap<>(Work.class);
+
+    /** Every change before this time is in a restore point. */
+    @GuardedBy("this")
+    private long currentAtMillis;
+
+    private final CompletableFuture<Boolean> firstResult = new CompletableFuture<>();
+
+    StatusBoard(long nowMillis) {
+        this.currentAtMillis = nowMillis;
+    }
+
+    /** Returns a future that completes when the restore points were listed, or the first work has ended. */
+    CompletableFuture<?> known() {
+        return firstResult;
+    }
+
+    private static BackupStatus.RestorePoint message(ManifestId point) {
+        return BackupStatus.RestorePoint.newBuilder()
+                .setNumber(point.number())
+                .setTimeMillis(point.timeMillis())
+                .build();
+    }
+
+    /** Starts again from the restore points of a repository. */
+    synchronized void listed(List<ManifestId> points) {
+        firstResult.complete(true);
+        known.clear();
+        if (!points.isEmpty()) {
+            written(points.get(0));
+            written(points.get(points.size() - 1));
+        }
+    }
+
+    synchronized void written(ManifestId point) {
+        if (!known.hasOldest()) {
+            known.setOldest(message(point));
+        }
+        known.setNewest(message(point));
+        currentAtMillis = point.timeMillis();
+    }
+
+    synchronized void unchanged(long asOfMillis) {
+        currentAtMillis = asOfMillis;
+    }
+
+    synchronized void kept(ManifestId oldest) {
+        known.setOldest(message(oldest));
+    }
+
+    synchronized void backlog(long bytes) {
+        known.setBacklogBytes(bytes);
+    }
+
+    synchronized void surveyed(PackSurvey survey) {
+        known.setLiveBytes(survey.liveBytes()).setDeadBytes(survey.deadBytes());
+    }
+
+    /** Reads the locks of a repository. Blocks. */
+    void locks(Repository repository) {
+        List<Lock> locks = repository.locks();
+        synchronized (this) {
+            known.clearLocks();
+            locks.stream().limit(MAX_SHOWN_LOCKS).forEach(lock -> addLock(repository, lock));
+        }
+    }
+
+    private synchronized void addLock(Repository repository, Lock lock) {
+        known.addLocksBuilder()
+                .setKey(repository.lockKey(lock.id()))
+                .setNumber(lock.id().number())
+                .setCluster(lock.clusterId())
+                .setCreatedMillis(lock.timeMillis());
+    }
+
+    /** @param message null: the work has succeeded */
+    synchronized void ended(Work work, @Nullable String message, long nowMillis) {
+        firstResult.complete(true);
+        Failure before = failures.get(work);
+        if (message == null) {
+            if (failures.remove(work) != null) {
+                LOG.info("{} works again", work.text);
+            }
+        } else if (before == null || !before.message().equals(message)) {
+            LOG.warn("{} failed; will retry: {}", work.text, message);
+            failures.put(work, new Failure(message, before == null ? nowMillis : before.sinceMillis()));
+        }
+    }
+
+    synchronized BackupStatus.Builder status(long nowMillis) {
+        BackupStatus.Builder status =
+                known.clone().setNowMillis(nowMillis).setLagMillis(Math.max(0, nowMillis - currentAtMillis));
+        failures.entrySet().stream()
+                .findFirst()
+                .ifPresent(first -> status.setError(
+                                (first.getKey() == Work.BACKUP ? "" : first.getKey().text + " failed: ")
+                                        + first.getValue().message())
+                        .setErrorSinceMillis(first.getValue().sinceMillis()));
+        return status;
+    }
+}

@@ -1,0 +1,74 @@
+package io.millrace.tiered.backup;
+
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.ops.NewProblems;
+import io.millrace.error.FaultException;
+import io.millrace.internal.v1.BackupCommand;
+import io.millrace.internal.v1.BackupRow;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.tiered.repository.Repositories;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps this broker's {@code object-store.url} in the metadata, so that nothing is offloaded that some broker could not
+ * read. Thread safe; calls block.
+ */
+public final class StoreRegistration {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreRegistration.class);
+
+    private final int broker;
+    private final MetadataShard metadata;
+    private final @Nullable Repositories repositories;
+    private final NewProblems problems = new NewProblems();
+
+    /** The number of the last repository that this broker could read. */
+    private volatile int readable;
+
+    /** @param repositories null: the broker has no object store */
+    public StoreRegistration(int broker, MetadataShard metadata, @Nullable Repositories repositories) {
+        this.broker = broker;
+        this.metadata = metadata;
+        this.repositories = repositories;
+    }
+
+    /** Registers the URL, or its absence, unless the metadata has it. A failure is left to the next call. */
+    public void register() {
+        ClusterImage image = metadata.image();
+        String url = repositories == null ? "" : repositories.url();
+        if (image.formats() >= Formats.THIRD
+                && !url.equals(image.backups().urls().getOrDefault(broker, ""))) {
+            try {
+                var unused = metadata.changeBackups(BackupCommand.newBuilder()
+                        .setRegisterUrl(BackupRow.StoreUrl.newBuilder()
+                                .setBroker(broker)
+                                .setUrl(url)));
+            } catch (FaultException e) {
+                LOG.debug("Failed to register object-store.url; will retry: {}", e.getMessage());
+            }
+        }
+    }
+
+    /** Logs why this broker cannot read the cluster's repository, until it has read it once. Used by one thread. */
+    public void probe() {
+        int current = metadata.image().backups().current();
+        if (current == readable) {
+            return;
+        }
+        String problem = "object-store.url is not set, so this broker cannot serve offloaded records, and backups wait";
+        try {
+            if (repositories != null) {
+                var unused = repositories.get(current).clusterId();
+                readable = current;
+                return;
+            }
+        } catch (ObjectStoreException e) {
+            problem = String.valueOf(e.getMessage());
+        }
+        problems.of(List.of(problem)).forEach(text -> LOG.warn("Cannot read the cluster's repository: {}", text));
+    }
+}

@@ -1,0 +1,43 @@
+package io.millrace.tiered.gc;
+
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.format.ObjectId;
+import java.util.Comparator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Decides what garbage collection deletes, and which packs are worth rewriting. Pure. */
+public final class CollectionRules {
+    /** About the bytes that a block takes in the index of its pack. */
+    private static final int INDEX_BYTES_PER_BLOCK = 96;
+
+    /** Covers the names of topics. A rewrite would not remove them. */
+    private static final int INDEX_BYTES_PER_PACK = 4 << 10;
+
+    private CollectionRules() {}
+
+    /**
+     * Returns the oldest restore point to keep: the newest one at or before a time, and none before the one that was kept
+     * last. Null: all are to be kept.
+     */
+    public static @Nullable ManifestId oldestKept(List<ManifestId> points, long keptLast, long timeMillis) {
+        return points.stream()
+                .filter(point ->
+                        point.number() == keptLast || (point.number() > keptLast && point.timeMillis() <= timeMillis))
+                .max(Comparator.comparingLong(ManifestId::number))
+                .orElse(null);
+    }
+
+    /**
+     * Whether a pack or snapshot part can be deleted, unless the oldest kept restore point names it. No shard gains a
+     * reference to an older object after its snapshot, so no later restore point names it either.
+     */
+    public static boolean isCollectable(ObjectId object, long oldestKept, List<ObjectId> locks) {
+        return object.number() < oldestKept && locks.stream().allMatch(lock -> lock.number() < object.number());
+    }
+
+    /** Whether less than half of a pack is in use. */
+    static boolean isSparse(long packBytes, long liveBytes, int liveBlocks) {
+        return 2 * (liveBytes + (long) liveBlocks * INDEX_BYTES_PER_BLOCK + INDEX_BYTES_PER_PACK) < packBytes;
+    }
+}

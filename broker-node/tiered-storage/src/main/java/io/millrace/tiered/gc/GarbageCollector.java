@@ -1,0 +1,82 @@
+package io.millrace.tiered.gc;
+
+import io.millrace.objects.format.Manifest;
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.format.ObjectId;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.format.SnapshotPart;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.storage.PackId;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Deletes the objects of a cluster's repository that no kept restore point needs. It keeps no state, so a run that is
+ * interrupted is simply repeated. Blocks.
+ *
+ * @param number that the cluster's rows use for the repository
+ * @param check throws if the work is to end
+ */
+public record GarbageCollector(Repository repository, int number, Runnable check) {
+    /**
+     * Deletes what precedes a restore point, and returns how many objects that were. Nothing is deleted if the restore
+     * point cannot be read.
+     *
+     * @param commit makes the restore point the oldest kept one in the metadata, or throws
+     */
+    public long collect(Manifest oldest, Runnable commit) {
+        long kept = oldest.id().number();
+        PackUsage usage = PackUsage.read(repository, oldest, check);
+        Set<ObjectId> parts = oldest.parts().stream().map(SnapshotPart::id).collect(Collectors.toSet());
+        commit.run();
+
+        // A restore writes its lock, and then checks its manifest. In the opposite order, one of the two sees the
+        // other.
+        long deleted = 0;
+        List<ManifestId> earlier = repository
+                .manifests(0)
+                .takeWhile(point -> point.number() < kept)
+                .toList();
+        for (ManifestId point : earlier) {
+            delete(repository.manifestKey(point));
+            deleted++;
+        }
+        List<ObjectId> locks = repository.lockIds();
+        // A later collection, or one of a clone, may have passed this restore point, and locks may have gone since.
+        if (!repository.hasManifest(oldest.id())) {
+            throw ObjectStoreException.missing(repository.manifestKey(oldest.id()));
+        }
+        return deleted
+                + deleteUnnamed(
+                        repository.packs(),
+                        kept,
+                        locks,
+                        pack -> usage.of(new PackId(number, pack.number(), pack.random())) != null)
+                + deleteUnnamed(repository.snapshotParts(), kept, locks, parts::contains);
+    }
+
+    private long deleteUnnamed(
+            Stream<Repository.Listed> listing, long kept, List<ObjectId> locks, Predicate<ObjectId> isNamed) {
+        long deleted = 0;
+        Iterator<Repository.Listed> objects =
+                listing.takeWhile(object -> object.id().number() < kept).iterator();
+        while (objects.hasNext()) {
+            Repository.Listed object = objects.next();
+            if (CollectionRules.isCollectable(object.id(), kept, locks)
+                    && !(object.complete() && isNamed.test(object.id()))) {
+                delete(object.key());
+                deleted++;
+            }
+        }
+        return deleted;
+    }
+
+    private void delete(String key) {
+        check.run();
+        repository.delete(key);
+    }
+}

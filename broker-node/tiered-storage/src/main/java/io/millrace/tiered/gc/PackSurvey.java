@@ -1,0 +1,136 @@
+package io.millrace.tiered.gc;
+
+import io.millrace.backup.v1.PackIndex;
+import io.millrace.broker.metadata.backup.ErasedTopics;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.objects.format.Manifest;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.storage.PackId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of comparing the packs with the newest restore point: which are to be vacated, and which erasures are done.
+ *
+ * @param liveBytes that the restore point names in the cluster's own repository
+ * @param deadBytes the other bytes of the packs there
+ * @param erased packs that the restore point names, and that may contain erased records
+ * @param others packs of other repositories, and then old ones that are less than half live
+ * @param clean the topics of pending erasures that no pack in {@code erased} concerns
+ */
+public record PackSurvey(long liveBytes, long deadBytes, List<PackId> erased, List<PackId> others, List<UUID> clean) {
+    /** Maximum length of {@link #others}. A later survey finds the rest. */
+    private static final int MAX_PACKS = 100_000;
+
+    /**
+     * @param number that the cluster's rows use for the repository
+     * @param oldUpTo packs with a higher number are not rewritten for being sparse
+     * @param topics returns the topic with an id; null: there is none
+     * @param check throws if the work is to end
+     */
+    public record Surveyor(
+            Repository repository,
+            int number,
+            long oldUpTo,
+            ErasedTopics erasures,
+            Function<UUID, @Nullable Topic> topics,
+            Runnable check) {
+        /** Blocks. */
+        public PackSurvey survey(Manifest newest) {
+            PackUsage usage = PackUsage.read(repository, newest, check);
+            Map<UUID, Long> pending = new HashMap<>();
+            erasures.pending().forEach((topic, erasure) -> {
+                if (erasure.backup() < newest.id().number()) {
+                    pending.put(topic, erasure.backup());
+                }
+            });
+            Set<UUID> clean = new HashSet<>(pending.keySet());
+            List<PackId> erased = new ArrayList<>();
+            List<PackId> sparse = new ArrayList<>();
+            long liveBytes = 0;
+            long allBytes = 0;
+            for (Repository.Listed listed : (Iterable<Repository.Listed>) repository.packs()::iterator) {
+                check.run();
+                PackId pack =
+                        new PackId(number, listed.id().number(), listed.id().random());
+                PackUsage.Live live = listed.complete() ? usage.of(pack) : null;
+                allBytes += listed.size();
+                if (live == null) {
+                    continue;
+                }
+                liveBytes += Math.min(live.bytes(), listed.size());
+                Set<UUID> concerned = erasuresIn(listed, live, pending);
+                clean.removeAll(concerned);
+                if (!concerned.isEmpty()) {
+                    erased.add(pack);
+                } else if (pack.backup() <= oldUpTo
+                        && CollectionRules.isSparse(listed.size(), live.bytes(), live.blocks())) {
+                    sparse.add(pack);
+                }
+            }
+            Stream<PackId> foreign = usage.packs().stream()
+                    .filter(pack -> pack.repository() != number)
+                    .sorted(Comparator.comparingLong(PackId::backup).reversed());
+            return new PackSurvey(
+                    liveBytes,
+                    allBytes - liveBytes,
+                    erased,
+                    Stream.concat(foreign, sparse.stream()).limit(MAX_PACKS).toList(),
+                    List.copyOf(clean));
+        }
+
+        /**
+         * Returns the erased topics of which a pack may have a dead block.
+         *
+         * @param pending by topic, the last backup that may have uploaded its erased records
+         */
+        private Set<UUID> erasuresIn(Repository.Listed pack, PackUsage.Live live, Map<UUID, Long> pending) {
+            Set<UUID> possible = new HashSet<>();
+            pending.forEach((topic, backup) -> {
+                if (pack.id().number() <= backup) {
+                    possible.add(topic);
+                }
+            });
+            if (possible.isEmpty()) {
+                return possible;
+            }
+            PackIndex index;
+            try {
+                index = repository.packIndex(pack.id(), pack.size());
+            } catch (ObjectStoreException e) {
+                if (e.isLoss()) {
+                    return possible;
+                }
+                throw e;
+            }
+            Set<UUID> withDeadBlocks = new HashSet<>();
+            for (PackIndex.Block block : index.getBlocksList()) {
+                if (!live.hasBlockAt(block.getPosition())) {
+                    withDeadBlocks.add(IdBytes.id(block.getTopicId()));
+                }
+            }
+            possible.removeIf(erased -> withDeadBlocks.stream().noneMatch(indexed -> mayBe(erased, indexed)));
+            return possible;
+        }
+
+        /** The blocks of a restored topic have a former id in the index. Those of a deleted topic are not known. */
+        private boolean mayBe(UUID erased, UUID indexed) {
+            Topic topic = topics.apply(erased);
+            if (topic == null) {
+                return erased.equals(ErasedTopics.ALL_TOPICS) || topics.apply(indexed) == null;
+            }
+            return erased.equals(indexed) || topic.formerIds().contains(indexed);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+package io.millrace.tiered.gc;
+
+import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.objects.format.Manifest;
+import io.millrace.objects.format.Repository;
+import io.millrace.replication.state.snapshot.BlockEntries;
+import io.millrace.replication.state.snapshot.SnapshotMerge;
+import io.millrace.storage.PackId;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The blocks that a restore point names, by pack. It takes about 130 bytes for a pack, and 4 for a block. */
+final class PackUsage {
+    private final Map<PackId, Live> packs = new HashMap<>();
+
+    /** The blocks of one pack. */
+    static final class Live {
+        private int[] positions = new int[2];
+        private int blocks;
+        private long bytes;
+
+        private void add(SnapshotEntry.Block block) {
+            if (blocks == positions.length) {
+                positions = Arrays.copyOf(positions, 2 * blocks);
+            }
+            positions[blocks++] = block.getPosition();
+            bytes += block.getLength();
+        }
+
+        int blocks() {
+            return blocks;
+        }
+
+        long bytes() {
+            return bytes;
+        }
+
+        boolean hasBlockAt(int position) {
+            return Arrays.binarySearch(positions, 0, blocks, position) >= 0;
+        }
+    }
+
+    private PackUsage() {}
+
+    /**
+     * Reads all snapshots of a restore point. Fails unless it can read them completely.
+     *
+     * @param check throws if the work is to end
+     */
+    static PackUsage read(Repository repository, Manifest manifest, Runnable check) {
+        PackUsage usage = new PackUsage();
+        for (Manifest.ShardSnapshot shard : manifest.shards()) {
+            check.run();
+            SnapshotMerge.merge(
+                    repository.readSnapshot(shard.full(), SnapshotEntry.parser()),
+                    repository.readSnapshot(shard.differential(), SnapshotEntry.parser()),
+                    entry -> {
+                        if (entry.hasBlock()) {
+                            usage.packs
+                                    .computeIfAbsent(BlockEntries.pack(entry.getBlock()), pack -> new Live())
+                                    .add(entry.getBlock());
+                        }
+                    });
+        }
+        usage.packs.values().forEach(live -> Arrays.sort(live.positions, 0, live.blocks));
+        return usage;
+    }
+
+    /** Returns null if the restore point does not name the pack. */
+    @Nullable
+    Live of(PackId pack) {
+        return packs.get(pack);
+    }
+
+    Set<PackId> packs() {
+        return Collections.unmodifiableSet(packs.keySet());
+    }
+}

@@ -1,0 +1,106 @@
+package io.millrace.tiered.repository;
+
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.objects.format.ObjectId;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStore;
+import io.millrace.storage.PackId;
+import java.util.UUID;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** This broker's object store, and the repositories that the metadata has numbered. Thread safe; sends no request. */
+public record Repositories(ObjectStore store, String url, Supplier<ClusterImage> image) {
+    /** The resource in the faults of backups. */
+    public static final String RESOURCE = "backup";
+
+    /** Returns the id that a pack has in its repository. */
+    public static ObjectId objectId(PackId pack) {
+        return new ObjectId(pack.backup(), pack.random());
+    }
+
+    public Repository get(UUID id) {
+        return new Repository(store, id.toString());
+    }
+
+    /** Returns the repository with a number. Faults: SHARD_UNAVAILABLE if this broker's metadata lacks it so far. */
+    public Repository get(int number) {
+        UUID id = image.get().backups().repository(number);
+        if (id == null) {
+            throw Faults.unavailable(
+                    RESOURCE, "This broker's metadata has no repository " + number + " yet. Try again.");
+        }
+        return get(id);
+    }
+
+    /** Returns the repository to which the cluster writes. Faults: those of {@link #get(int)}. */
+    public Repository current() {
+        return get(image.get().backups().current());
+    }
+
+    /** Whether the cluster may upload, evict and delete. Reads are always allowed. */
+    public boolean isUsable() {
+        return obstacle(image.get()) == null;
+    }
+
+    /** Throws the reason why the store is not {@linkplain #isUsable usable}. */
+    public void requireUsable() {
+        Fault fault = obstacle(image.get());
+        if (fault != null) {
+            throw fault.asException();
+        }
+    }
+
+    /** Returns why a cluster with this metadata may not upload, evict or delete; null: it may. */
+    public @Nullable Fault obstacle(ClusterImage metadata) {
+        Fault disagreement = disagreement(metadata);
+        BackupState state = metadata.backups();
+        if (disagreement != null) {
+            return disagreement;
+        }
+        if (state.current() == 0) {
+            return Fault.of(
+                    ErrorCode.SHARD_UNAVAILABLE,
+                    RESOURCE,
+                    "The cluster has no repository in " + url + " yet. See: millrace backup status");
+        }
+        return state.isFenced()
+                ? Fault.of(
+                        ErrorCode.FENCED,
+                        RESOURCE,
+                        "Backups have stopped, because repository " + state.repository(state.current())
+                                + " has a restore point that this cluster did not write. A copy of its data"
+                                + " directories runs elsewhere, or they were rolled back. To continue in a new"
+                                + " repository, run: millrace backup init")
+                : null;
+    }
+
+    /** Returns why not all brokers can use this store; null: they can. */
+    public @Nullable Fault disagreement(ClusterImage metadata) {
+        if (metadata.formats() < Formats.THIRD) {
+            return Fault.of(
+                    ErrorCode.UNSUPPORTED_VERSION,
+                    RESOURCE,
+                    "object-store.url has no effect until the upgrade is finalized. After upgrading all brokers, run:"
+                            + " millrace cluster finalize");
+        }
+        for (BrokerEntry broker : metadata.brokers().values()) {
+            String other = metadata.backups().urls().get(broker.id());
+            if (broker.state() != BrokerEntry.State.REMOVED && !url.equals(other)) {
+                return Fault.of(
+                        ErrorCode.INVALID_CONFIG,
+                        RESOURCE,
+                        "Backups wait, because broker " + broker.id() + " has registered "
+                                + (other == null ? "no object-store.url" : "the object-store.url " + other)
+                                + ". Start all brokers with the same value, such as " + url + ".");
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,42 @@
+package io.millrace.tiered.repository;
+
+import io.millrace.common.Futures;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
+import io.millrace.objects.store.ObjectStoreException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Converts the failures of work with the object store to faults. */
+public final class StoreFaults {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreFaults.class);
+
+    private StoreFaults() {}
+
+    /** An unexpected failure is logged, and becomes INTERNAL. */
+    public static Fault of(Throwable failure) {
+        Throwable cause = failure instanceof ExecutionException && failure.getCause() != null
+                ? failure.getCause()
+                : Futures.unwrap(failure);
+        if (cause instanceof RejectedExecutionException) {
+            return stopping().fault();
+        }
+        if (cause instanceof FaultException e) {
+            return e.fault();
+        }
+        if (cause instanceof ObjectStoreException e) {
+            return e.asFault().fault();
+        }
+        LOG.error("Unexpected failure in a backup", cause);
+        return Fault.of(ErrorCode.INTERNAL, Repositories.RESOURCE, "Unexpected failure: " + cause);
+    }
+
+    /** Returns the fault of work that ends because the broker stops. */
+    public static FaultException stopping() {
+        return Fault.of(ErrorCode.STOPPING, Repositories.RESOURCE, "The broker is stopping.")
+                .asException();
+    }
+}

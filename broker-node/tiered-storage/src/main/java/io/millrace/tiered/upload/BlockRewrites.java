@@ -1,0 +1,113 @@
+package io.millrace.tiered.upload;
+
+import io.millrace.error.FaultException;
+import io.millrace.replication.shard.Shard;
+import io.millrace.replication.shard.ShardSnapshot;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.row.BlockRows;
+import io.millrace.replication.state.tier.BlockPlan;
+import io.millrace.replication.state.tier.BlockPlans;
+import io.millrace.storage.index.ExtentRow;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Uploads blocks of a shard again at the end of a backup: those of vacated packs, and runs of small ones, which it merges.
+ * The time for each is limited, because the restore point waits. Used once, by one thread.
+ */
+final class BlockRewrites {
+    private static final Logger LOG = LoggerFactory.getLogger(BlockRewrites.class);
+
+    // For all shards of a broker together:
+    private static final Duration REPACK_TIME = Duration.ofSeconds(30);
+    private static final Duration MERGE_TIME = Duration.ofSeconds(5);
+
+    private final Run run;
+    private final Shard shard;
+    private final ShardSnapshot snapshot;
+    private final PackUploads packs;
+
+    /** The repositories from which a read has failed. One may be lost, and must not stop the copies of local blocks. */
+    private final Set<Integer> unreadable = new HashSet<>();
+
+    private int rewritten;
+
+    BlockRewrites(Run run, Shard shard, ShardSnapshot snapshot) {
+        this.run = run;
+        this.shard = shard;
+        this.snapshot = snapshot;
+        this.packs = new PackUploads(run, shard, block -> {});
+    }
+
+    /**
+     * Returns false if the time did not suffice for the vacated packs.
+     *
+     * @param extended the partitions that may have blocks to merge
+     */
+    boolean rewrite(List<Partition> extended) {
+        boolean isFinished = run.vacated().isEmpty() || repack();
+        merge(extended);
+        packs.flush();
+        return isFinished;
+    }
+
+    private boolean repack() {
+        long end = run.endOfShare(REPACK_TIME.toNanos());
+        for (Partition partition : snapshot.partitions()) {
+            run.check();
+            for (ExtentRow block : BlockRows.all(snapshot.rows(), partition)) {
+                if (run.vacated().contains(block.location().pack())) {
+                    if (rewritten > 0 && run.hasPassed(end)) {
+                        return false;
+                    }
+                    rewrite(BlockPlans.copy(snapshot.rows(), partition, block));
+                }
+            }
+        }
+        return true;
+    }
+
+    private void merge(List<Partition> partitions) {
+        long end = run.endOfShare(MERGE_TIME.toNanos());
+        // Each backup begins elsewhere, so that a time that never suffices still reaches all partitions.
+        long first = run.newObjectId().random() >>> 2;
+        for (int i = 0; i < partitions.size() && !run.hasPassed(end); i++) {
+            Partition partition = partitions.get((int) ((first + i) % partitions.size()));
+            for (BlockPlan plan : BlockPlans.merges(snapshot.rows(), partition, run.maxSpanMillis(partition.id()))) {
+                if (!run.hasPassed(end)) {
+                    rewrite(plan);
+                }
+            }
+        }
+    }
+
+    /** Replacing an offloaded block would cancel a reassignment, and make a comparison of replicas inconclusive. */
+    private void rewrite(BlockPlan plan) {
+        run.check();
+        if (plan.extents().isEmpty() || !run.isSettled(plan.id())) {
+            return;
+        }
+        ExtentRow first = plan.extents().get(0);
+        if (first.isOffloaded()
+                && (shard.starts().isHeld()
+                        || unreadable.contains(first.location().pack().repository()))) {
+            return;
+        }
+        List<ShardSnapshot.BuiltBlock> blocks;
+        try {
+            blocks = snapshot.read(plan);
+        } catch (FaultException e) {
+            LOG.warn("Failed to read a block of partition {} to upload it again: {}", plan.id(), e.getMessage());
+            if (first.isOffloaded()) {
+                unreadable.add(first.location().pack().repository());
+            }
+            return;
+        }
+        blocks.forEach(packs::add);
+        rewritten += blocks.size();
+    }
+}

@@ -1,0 +1,230 @@
+package io.millrace.tiered.upload;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.leader.PeerHandlers;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.topic.TopicConfigs;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
+import io.millrace.internal.v1.AwaitBackupRequest;
+import io.millrace.internal.v1.AwaitBackupResponse;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.QueryBackupRequest;
+import io.millrace.internal.v1.QueryBackupResponse;
+import io.millrace.internal.v1.StartBackupRequest;
+import io.millrace.internal.v1.StartBackupResponse;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.replication.shard.Shard;
+import io.millrace.replication.shard.ShardSnapshot;
+import io.millrace.tiered.repository.Repositories;
+import io.millrace.tiered.repository.StoreFaults;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers the calls of the backup coordinator: it takes the snapshots of the shards that this broker leads, and uploads
+ * them. One backup runs at a time; a later one cancels it. Thread safe.
+ */
+public final class Uploads implements AutoCloseable {
+    /** Maximum time for which a backup keeps a view of a shard, and so the segment files of that view. */
+    public static final Duration MAX_DURATION = Duration.ofMinutes(5);
+
+    /** Each has one pack in memory. */
+    public static final int THREADS = 2;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
+    private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Supplier<List<Shard>> shards;
+    private final Repositories repositories;
+    private final TopicConfigs configs;
+    private final Executor threads;
+    private final LongConsumer writeDelays;
+    private final RandomGenerator random;
+    private final LongSupplier nanos;
+
+    /** Of the shards that this broker leads. */
+    @GuardedBy("this")
+    private final Map<Integer, ShardUploader> uploaders = new HashMap<>();
+
+    @GuardedBy("this")
+    private @Nullable Started started;
+
+    @GuardedBy("this")
+    private boolean isClosed;
+
+    private record Started(Run run, List<CompletableFuture<AwaitBackupResponse.Shard>> reports) {}
+
+    /**
+     * @param shards returns the open data shards
+     * @param writeDelays receives the nanoseconds for which a snapshot delays writes
+     */
+    public Uploads(
+            Supplier<List<Shard>> shards,
+            Repositories repositories,
+            TopicConfigs configs,
+            Executor threads,
+            LongConsumer writeDelays,
+            RandomGenerator random,
+            LongSupplier nanos) {
+        this.shards = shards;
+        this.repositories = repositories;
+        this.configs = configs;
+        this.threads = threads;
+        this.writeDelays = writeDelays;
+        this.random = random;
+        this.nanos = nanos;
+    }
+
+    public void register(PeerHandlers handlers) {
+        handlers.register(PeerServiceGrpc.getQueryBackupMethod(), (request, deadline) -> query(request));
+        handlers.register(PeerServiceGrpc.getStartBackupMethod(), (request, deadline) -> start(request));
+        handlers.register(PeerServiceGrpc.getAwaitBackupMethod(), (request, deadline) -> await(request));
+    }
+
+    private QueryBackupResponse query(QueryBackupRequest request) {
+        if (!request.getProbedRepository().isEmpty()) {
+            try {
+                var unused = repositories
+                        .get(IdBytes.requested(request.getProbedRepository()))
+                        .clusterId();
+            } catch (ObjectStoreException e) {
+                throw e.asFault();
+            }
+        }
+        QueryBackupResponse.Builder response = QueryBackupResponse.newBuilder();
+        if (request.getWithShards()) {
+            for (ShardUploader uploader : followLeadership().values()) {
+                Shard shard = uploader.shard();
+                response.addShardsBuilder()
+                        .setId(shard.id())
+                        .setTerm(shard.leadership().term())
+                        .setChangedIndex(shard.snapshots().changedIndex())
+                        .setBacklogBytes(uploader.backlogBytes());
+            }
+        }
+        return response.setClockNanos(nanos.getAsLong()).build();
+    }
+
+    /** Returns the uploaders of the shards that this broker leads now, and forgets the others. */
+    private synchronized Map<Integer, ShardUploader> followLeadership() {
+        List<Shard> led = shards.get().stream()
+                .filter(shard -> shard.leadership().leading())
+                .toList();
+        uploaders.values().removeIf(uploader -> !led.contains(uploader.shard()));
+        led.forEach(shard -> uploaders.computeIfAbsent(shard.id(), id -> new ShardUploader(shard)));
+        return Map.copyOf(uploaders);
+    }
+
+    private synchronized StartBackupResponse start(StartBackupRequest request) {
+        if (isClosed) {
+            throw StoreFaults.stopping();
+        }
+        if (started != null && started.run().number() >= request.getNumber()) {
+            throw Faults.failed(
+                    ErrorCode.FENCED,
+                    Repositories.RESOURCE,
+                    "Backup " + started.run().number() + " has already begun.");
+        }
+        Run run = new Run(request, repositories, configs, random, nanos);
+        cancel();
+        List<CompletableFuture<AwaitBackupResponse.Shard>> reports = new ArrayList<>();
+        for (int id : request.getShardsList()) {
+            ShardUploader uploader = uploaders.get(id);
+            CompletableFuture<AwaitBackupResponse.Shard> report = uploader == null
+                    ? CompletableFuture.failedFuture(
+                            Faults.failed(ErrorCode.NOT_LEADER, "shard/" + id, "Its leader has changed."))
+                    : uploader.shard()
+                            .snapshots()
+                            .take(run.number(), request.getEarliestNanos(), request.getLatestNanos())
+                            .thenCompose(snapshot -> upload(run, uploader, snapshot));
+            reports.add(report.exceptionally(failure -> AwaitBackupResponse.Shard.newBuilder()
+                            .setFailure(StoreFaults.of(failure).message())
+                            .build())
+                    .thenApply(done -> done.toBuilder().setId(id).build()));
+        }
+        started = new Started(run, reports);
+        writeDelays.accept(request.getLatestNanos() - request.getEarliestNanos());
+        return StartBackupResponse.getDefaultInstance();
+    }
+
+    /** The rewrites are a task of their own, so that they queue behind the new records of the other shards. */
+    private CompletableFuture<AwaitBackupResponse.Shard> upload(
+            Run run, ShardUploader uploader, ShardSnapshot snapshot) {
+        return CompletableFuture.completedFuture(snapshot)
+                .thenApplyAsync(taken -> uploader.upload(run, taken), threads)
+                .thenApplyAsync(
+                        uploaded -> uploaded.report().toBuilder()
+                                .setVacated(rewrite(run, uploader.shard(), snapshot, uploaded))
+                                .build(),
+                        threads)
+                .whenComplete((report, failure) -> snapshot.close());
+    }
+
+    /** A failure here does not affect the restore point. */
+    private static boolean rewrite(Run run, Shard shard, ShardSnapshot snapshot, ShardUploader.Uploaded uploaded) {
+        try {
+            return new BlockRewrites(run, shard, snapshot).rewrite(uploaded.extended());
+        } catch (FaultException | ObjectStoreException e) {
+            LOG.warn("Failed to merge or repack blocks of shard {}; will retry: {}", shard.id(), e.getMessage());
+            return false;
+        }
+    }
+
+    private AwaitBackupResponse await(AwaitBackupRequest request) {
+        Started awaited;
+        synchronized (this) {
+            awaited = started;
+        }
+        if (awaited == null || awaited.run().number() != request.getNumber()) {
+            throw Faults.unavailable(
+                    Repositories.RESOURCE, "The broker has restarted, or has begun a later backup meanwhile.");
+        }
+        try {
+            CompletableFuture.allOf(awaited.reports().toArray(CompletableFuture<?>[]::new))
+                    .get(POLL_NANOS, TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+            return AwaitBackupResponse.getDefaultInstance();
+        } catch (ExecutionException e) {
+            throw StoreFaults.of(e).asException();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw StoreFaults.stopping();
+        }
+        return AwaitBackupResponse.newBuilder()
+                .setDone(true)
+                .addAllShards(
+                        awaited.reports().stream().map(CompletableFuture::join).toList())
+                .build();
+    }
+
+    @GuardedBy("this")
+    private void cancel() {
+        if (started != null) {
+            started.run().cancel();
+        }
+    }
+
+    /** Ends the uploads after their present requests. */
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        cancel();
+    }
+}
