@@ -4,9 +4,11 @@ import io.millrace.broker.ops.Metrics;
 import io.millrace.objects.store.ObjectStore;
 import io.millrace.objects.store.ObjectStoreException;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongConsumer;
@@ -29,10 +31,12 @@ public final class MeteredStore implements ObjectStore {
         FAILED
     }
 
+    private record Outcome(Operation operation, Result result) {}
+
     private final ObjectStore store;
     private final LongSupplier nanos;
     private final LongConsumer times;
-    private final LongAdder[][] counts = new LongAdder[Operation.values().length][Result.values().length];
+    private final Map<Outcome, LongAdder> counts = new HashMap<>();
 
     public MeteredStore(ObjectStore store, Metrics metrics, LongSupplier nanos) {
         this.store = store;
@@ -41,7 +45,7 @@ public final class MeteredStore implements ObjectStore {
         for (Operation operation : Operation.values()) {
             for (Result result : Result.values()) {
                 LongAdder count = new LongAdder();
-                counts[operation.ordinal()][result.ordinal()] = count;
+                counts.put(new Outcome(operation, result), count);
                 metrics.counter(
                         "millrace.object.store.requests",
                         "Requests to the object store",
@@ -66,7 +70,7 @@ public final class MeteredStore implements ObjectStore {
             result = e.kind() == ObjectStoreException.Kind.MISSING ? Result.MISSING : Result.FAILED;
             throw e;
         } finally {
-            counts[operation.ordinal()][result.ordinal()].increment();
+            Objects.requireNonNull(counts.get(new Outcome(operation, result))).increment();
             times.accept(nanos.getAsLong() - began);
         }
     }
