@@ -10,6 +10,7 @@ import io.millrace.internal.v1.ManageBackupRequest.Action;
 import io.millrace.tiered.backup.BackupCommands;
 import io.millrace.tiered.backup.StoreRegistration;
 import io.millrace.tiered.repository.Repositories;
+import io.millrace.tiered.restore.Restores;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +25,8 @@ public final class TieredStorage {
     private final @Nullable Parts parts;
 
     /** What a broker with an object store has. */
-    public record Parts(Repositories repositories, StoreRegistration registration, BackupCommands commands) {}
+    public record Parts(
+            Repositories repositories, StoreRegistration registration, BackupCommands commands, Restores restores) {}
 
     public TieredStorage(@Nullable Parts parts) {
         this.parts = parts;

@@ -76,6 +76,7 @@ import java.util.function.LongSupplier;
 public record CoreParts(
         Core core,
         LeaderClient leaders,
+        ShardCommands commands,
         ReplicaCheck replicaCheck,
         Reassignments reassignments,
         ExecutorService calls,
@@ -237,7 +238,14 @@ public record CoreParts(
         BrokerMetrics.core(metrics, core, role.own());
         QuotaParts.start(host, core, role.leaders());
         return new CoreParts(
-                core, role.leaders(), replicaCheck, reassignments(host, core, role.leaders()), calls, readers, timers);
+                core,
+                role.leaders(),
+                toShards,
+                replicaCheck,
+                reassignments(host, core, role.leaders()),
+                calls,
+                readers,
+                timers);
     }
 
     private static Reassignments reassignments(Host host, Core core, LeaderClient leaders) {

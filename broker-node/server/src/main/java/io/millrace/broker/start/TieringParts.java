@@ -2,6 +2,7 @@ package io.millrace.broker.start;
 
 import io.millrace.broker.config.BackupConfig;
 import io.millrace.broker.lifecycle.StartedParts;
+import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.objects.StoreSettings;
@@ -15,6 +16,8 @@ import io.millrace.tiered.backup.BackupServices;
 import io.millrace.tiered.backup.StoreRegistration;
 import io.millrace.tiered.repository.MeteredStore;
 import io.millrace.tiered.repository.Repositories;
+import io.millrace.tiered.restore.RestoreCoordinator;
+import io.millrace.tiered.restore.Restores;
 import io.millrace.tiered.upload.Uploads;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
@@ -28,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 public record TieringParts(TieredStorage storage, Runnable whenRegistered) {
     private static final long REGISTER_SECONDS = 1;
     private static final long PROBE_SECONDS = 10;
+    private static final long RESTORE_MILLIS = 200;
 
     public static TieringParts start(Host host, ClusterRole role, CoreParts built) {
         BackupConfig config = host.config().backup();
@@ -56,13 +60,22 @@ public record TieringParts(TieredStorage storage, Runnable whenRegistered) {
                 host.environment().random(),
                 host.nanos());
         BackupCoordinator coordinator = backups(host, role, services);
+        Runnable continueRestores = restores(host, role, built, repositories);
         return new TieringParts(
-                new TieredStorage(new TieredStorage.Parts(repositories, registration, new BackupCommands(services))),
+                new TieredStorage(new TieredStorage.Parts(
+                        repositories,
+                        registration,
+                        new BackupCommands(services),
+                        new Restores(
+                                built.core().metadata(),
+                                repositories,
+                                host.environment().random()))),
                 () -> {
                     timers.execute(() -> {
                         registration.register();
                         keepRegistered(registration, timers);
                         coordinator.start();
+                        continueRestores.run();
                     });
                 });
     }
@@ -92,6 +105,21 @@ public record TieringParts(TieredStorage storage, Runnable whenRegistered) {
         new BackupMetrics(coordinator).register(host.metrics());
         parts.add("uploads", uploads);
         return parts.add("backup coordinator", coordinator);
+    }
+
+    /** Returns the start of the restore coordinator. */
+    private static Runnable restores(Host host, ClusterRole role, CoreParts built, Repositories repositories) {
+        ScheduledExecutorService thread = host.parts().thread("restores");
+        RestoreCoordinator coordinator = new RestoreCoordinator(
+                built.core().metadata(),
+                built.commands(),
+                repositories,
+                () -> !thread.isShutdown() && role.own().leads(ShardEntry.METADATA_SHARD),
+                host.nanos(),
+                host.environment().time()::millis);
+        return () -> {
+            var unused = thread.scheduleWithFixedDelay(coordinator::tick, 0, RESTORE_MILLIS, TimeUnit.MILLISECONDS);
+        };
     }
 
     private static void keepRegistered(StoreRegistration registration, ScheduledExecutorService timers) {

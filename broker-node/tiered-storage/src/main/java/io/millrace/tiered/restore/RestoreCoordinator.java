@@ -1,0 +1,172 @@
+package io.millrace.tiered.restore;
+
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.replica.RestoreEntries;
+import io.millrace.broker.metadata.restore.RestoreChanges;
+import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
+import io.millrace.internal.v1.RestoreRow;
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.tiered.repository.Repositories;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Performs the restore that the metadata records, while this broker leads the metadata, and deletes its locks when they
+ * are no longer needed. A new leader needs no state of the former one. Used by one thread, which it blocks.
+ */
+public final class RestoreCoordinator {
+    private static final Logger LOG = LoggerFactory.getLogger(RestoreCoordinator.class);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long LOCK_RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final Set<ErrorCode> ALSO_RETRIED =
+            Set.of(ErrorCode.DEADLINE_EXCEEDED, ErrorCode.CANCELLED, ErrorCode.STORAGE_FULL, ErrorCode.INTERNAL);
+
+    private final RestoreRun.Cluster cluster;
+    private final Repositories repositories;
+    private final LongSupplier wallMillis;
+    private long attemptNanos;
+    private long lockCheckNanos;
+
+    /** The state for which the locks were last checked. */
+    private LockCheck checked = new LockCheck(RestoreRow.getDefaultInstance(), 0);
+
+    private record LockCheck(RestoreRow restore, long oldestKept) {}
+
+    /** @param leads whether this broker leads the metadata */
+    public RestoreCoordinator(
+            MetadataShard metadata,
+            ShardCommands commands,
+            Repositories repositories,
+            BooleanSupplier leads,
+            LongSupplier nanos,
+            LongSupplier wallMillis) {
+        this.cluster = new RestoreRun.Cluster(metadata, commands, leads, nanos);
+        this.repositories = repositories;
+        this.wallMillis = wallMillis;
+        this.attemptNanos = nanos.getAsLong();
+        this.lockCheckNanos = attemptNanos;
+    }
+
+    /** Does the work that is due. Called periodically; without such work it makes no request. */
+    public void tick() {
+        BackupState state = cluster.metadata().image().backups();
+        if (state.restore().getState() == RestoreRow.State.NONE
+                || !cluster.leads().getAsBoolean()) {
+            return;
+        }
+        long now = cluster.nanos().getAsLong();
+        if (state.restore().getState() != RestoreRow.State.RUNNING) {
+            if (now - lockCheckNanos >= 0) {
+                releaseLocks(state);
+            }
+        } else if (now - attemptNanos >= 0) {
+            attempt(state.restore());
+        }
+    }
+
+    private void attempt(RestoreRow restore) {
+        try {
+            run(restore);
+        } catch (ObjectStoreException e) {
+            failed(restore, e.asFault().fault());
+        } catch (FaultException e) {
+            failed(restore, e.fault());
+        } catch (RuntimeException e) {
+            LOG.debug("Unexpected error in a restore", e);
+            failed(restore, Fault.of(ErrorCode.INTERNAL, "backup", "Unexpected error: " + e));
+        }
+    }
+
+    private void run(RestoreRow restore) {
+        Repository source = repositories.get(IdBytes.id(restore.getRepository()));
+        ManifestId manifest = new ManifestId(restore.getBackup(), restore.getTimeMillis(), restore.getToken());
+        if (!source.hasManifest(manifest)) {
+            throw RestoreLocks.expired(restore);
+        }
+        RestorePoint point = RestorePoint.read(source, manifest);
+        Translation translation = new Translation(point.image(), restore);
+        Inventory inventory = Inventory.of(point, translation);
+        locks().take(restore, point, inventory.newestPacks(), wallMillis.getAsLong());
+        inventory.requireUsable();
+        new RestoreRun(cluster, point, translation, inventory).run();
+        LOG.info("Restored {} topic(s) from {}", translation.topics().size(), point);
+    }
+
+    private void failed(RestoreRow restore, Fault fault) {
+        if (!cluster.leads().getAsBoolean()
+                || !RestoreChanges.isRunning(cluster.metadata().image(), restore.getId())) {
+            return;
+        }
+        attemptNanos = cluster.nanos().getAsLong() + RETRY_NANOS;
+        RestoreEntries entries = new RestoreEntries(cluster.metadata(), restore.getId());
+        try {
+            if (isPermanent(fault)) {
+                LOG.error("The restore has failed, and its topics are deleted: {}", fault.message());
+                entries.end(0, fault.message());
+            } else if (!fault.message().equals(restore.getError())) {
+                LOG.warn("The restore was interrupted; will retry: {}", fault.message());
+                entries.report(0, fault.message());
+            }
+        } catch (FaultException e) {
+            LOG.debug("Failed to store the error of the restore; will retry: {}", e.getMessage());
+        }
+    }
+
+    private static boolean isPermanent(Fault fault) {
+        return !fault.code().isRetryable() && !ALSO_RETRIED.contains(fault.code());
+    }
+
+    /** Garbage collection raises the oldest kept restore point, so the locks are checked about as often as it runs. */
+    private void releaseLocks(BackupState state) {
+        LockCheck check = new LockCheck(state.restore(), state.oldestKept());
+        if (check.equals(checked) || !repositories.isUsable()) {
+            return;
+        }
+        try {
+            if (state.restore().getState() == RestoreRow.State.FAILED) {
+                locks().releaseFailed(state);
+            }
+            if (state.oldestKept() > state.restore().getEndedAfter()) {
+                releaseUnused(state);
+            }
+            checked = check;
+        } catch (RuntimeException e) {
+            LOG.warn("Failed to delete the locks of a restore; will retry: {}", e.getMessage());
+            lockCheckNanos = cluster.nanos().getAsLong() + LOCK_RETRY_NANOS;
+        }
+    }
+
+    private void releaseUnused(BackupState state) {
+        Repository own = repositories.current();
+        own.manifests(state.oldestKept())
+                .findFirst()
+                .map(own::manifest)
+                .ifPresent(oldest -> locks().releaseUnused(
+                                state,
+                                oldest,
+                                () -> cluster.metadata()
+                                        .scale()
+                                        .confirmedImage()
+                                        .backups()
+                                        .restore()
+                                        .equals(state.restore())));
+    }
+
+    private RestoreLocks locks() {
+        return new RestoreLocks(
+                repositories.store(),
+                Objects.requireNonNull(cluster.metadata().image().clusterId()));
+    }
+}

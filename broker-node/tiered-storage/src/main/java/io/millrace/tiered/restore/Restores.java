@@ -1,0 +1,227 @@
+package io.millrace.tiered.restore;
+
+import io.millrace.broker.access.AccessImage;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.replica.RestoreEntries;
+import io.millrace.broker.metadata.restore.RestoreChanges;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
+import io.millrace.internal.v1.RestoreRow;
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.tiered.repository.Repositories;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
+
+/**
+ * Plans, starts and cancels restores, on any broker; the {@link RestoreCoordinator} performs them. The caller checks the
+ * permissions. Thread safe. Methods block, and throw {@link FaultException}.
+ */
+public final class Restores {
+    /** The source may have assigned producer ids since the restore point. */
+    private static final long PRODUCER_ID_GAP = 1L << 32;
+
+    private static final int NAMES_SHOWN = 10;
+
+    private final MetadataShard metadata;
+    private final Repositories repositories;
+    private final RandomGenerator random;
+
+    /** A plan has the source's metadata and listings in memory. */
+    private final Semaphore planning = new Semaphore(1);
+
+    private record Prepared(RestoreRow restore, Set<UUID> repositories, Inventory inventory, RestorePlan plan) {}
+
+    public Restores(MetadataShard metadata, Repositories repositories, RandomGenerator random) {
+        this.metadata = metadata;
+        this.repositories = repositories;
+        this.random = random;
+    }
+
+    /** Verifies a restore point, and changes nothing. It fails as {@link #start} would, but returns damage in the plan. */
+    public RestorePlan plan(RestoreRequest request) {
+        return guarded(() -> prepare(request)).plan();
+    }
+
+    /** Returns when the metadata has stored the request. {@link #progress} shows its outcome. */
+    public RestorePlan start(RestoreRequest request) {
+        Prepared prepared = guarded(() -> prepare(request));
+        prepared.inventory().requireUsable();
+        new RestoreEntries(metadata, prepared.restore().getId()).begin(prepared.restore(), prepared.repositories());
+        return prepared.plan();
+    }
+
+    /** Returns the state of the latest restore; empty if there was none. */
+    public Optional<RestoreProgress> progress() {
+        RestoreRow restore = metadata.image().backups().restore();
+        if (restore.getState() == RestoreRow.State.NONE) {
+            return Optional.empty();
+        }
+        return Optional.of(new RestoreProgress(
+                RestoreProgress.State.valueOf(restore.getState().name()),
+                IdBytes.id(restore.getRepository()).toString(),
+                restore.getBackup(),
+                Instant.ofEpochMilli(restore.getTimeMillis()),
+                restore.hasTopic() ? QualifiedName.ofKey(restore.getTopic().getTarget()) : null,
+                restore.getPartitions(),
+                restore.getRestoredPartitions(),
+                restore.getError()));
+    }
+
+    /** Ends the running restore, and deletes its topics. */
+    public void cancel() {
+        RestoreRow restore = metadata.image().backups().restore();
+        if (restore.getState() != RestoreRow.State.RUNNING) {
+            throw Faults.invalid("backup", "No restore is running.");
+        }
+        new RestoreEntries(metadata, restore.getId()).end(0, "The restore was cancelled.");
+    }
+
+    private Prepared guarded(Supplier<Prepared> work) {
+        if (!planning.tryAcquire()) {
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED, "backup", "This broker is verifying another restore point. Try again.");
+        }
+        try {
+            return work.get();
+        } catch (ObjectStoreException e) {
+            throw e.asFault();
+        } finally {
+            planning.release();
+        }
+    }
+
+    private Prepared prepare(RestoreRequest request) {
+        repositories.requireUsable();
+        RestorePoints points = new RestorePoints(repositories.current());
+        RestorePoint point = points.choose(request);
+        ClusterImage image = metadata.image();
+        Set<UUID> used = new TreeSet<>(Set.of(uuid(point, point.repository().id())));
+        point.manifest().repositories().values().forEach(id -> used.add(uuid(point, id)));
+        RestoreRow.Builder restore = intent(request, point)
+                // An id is never used twice in a cluster, so no late command of a deleted topic can hit a restored one.
+                .setKeepsIds(request.topic() == null
+                        && used.stream().allMatch(id -> image.backups().numberOf(id) == 0));
+        ClusterImage begun = changed(image, RestoreChanges.begin(image, restore.build(), List.copyOf(used)));
+        Translation translation = new Translation(point.image(), begun.backups().restore());
+        List<Topic> topics = translation.topics();
+        if (request.topic() != null && topics.isEmpty()) {
+            throw Faults.failed(
+                    ErrorCode.UNKNOWN_TOPIC,
+                    Topic.resource(request.topic().source().name()),
+                    "Topic " + request.topic().source() + " is not in " + point
+                            + ". Choose a time at which it existed with --at, or another repository with --from.");
+        }
+        List<String> warnings = new ArrayList<>(tryOut(begun, translation));
+        List<Topic> erased = points.erasedSince(point, topics, image.backups().erasures());
+        if (!erased.isEmpty()) {
+            String message = "Records were erased after " + point + ", and the restore brings them back. Topics: "
+                    + names(erased.stream().map(Topic::qualifiedName).toList()) + ".";
+            if (!request.withErasedRecords()) {
+                throw Faults.invalid(
+                        "backup", message + " Choose a later restore point, or use --with-erased-records.");
+            }
+            warnings.add(message);
+        }
+        Inventory inventory = Inventory.of(point, translation);
+        RestorePlan plan = inventory.plan(request.topic() == null ? newUsers(point, image.access()) : 0, warnings);
+        return new Prepared(restore.setPartitions(plan.partitions()).build(), used, inventory, plan);
+    }
+
+    private RestoreRow.Builder intent(RestoreRequest request, RestorePoint point) {
+        ManifestId manifest = point.manifest().id();
+        RestoreRow.Builder restore = RestoreRow.newBuilder()
+                .setId(IdBytes.of(new UUID(random.nextLong(), random.nextLong())))
+                .setRepository(IdBytes.of(uuid(point, point.repository().id())))
+                .setBackup(manifest.number())
+                .setTimeMillis(manifest.timeMillis())
+                .setToken(manifest.token())
+                .setSkipsDamaged(request.skipsDamaged());
+        RestoreRequest.OneTopic topic = request.topic();
+        return topic == null
+                ? restore.setProducerIdFloor(point.image().nextProducerId() + PRODUCER_ID_GAP)
+                : restore.setTopic(RestoreRow.OneTopic.newBuilder()
+                        .setSource(topic.source().key())
+                        .setTarget(topic.target().key()));
+    }
+
+    /** Creates the topics in a copy of the metadata, which finds names in use and exceeded quotas. Returns warnings. */
+    private static List<String> tryOut(ClusterImage image, Translation translation) {
+        boolean isWholeCluster = !translation.restore().hasTopic();
+        List<Topic> topics = translation.topics().stream()
+                .map(topic -> translation.restored(topic, 0))
+                .toList();
+        ClusterImage before =
+                isWholeCluster ? changed(image, RestoreChanges.setNamespaces(image, translation.namespaces())) : image;
+        var unused = changed(before, RestoreChanges.addTopics(before, topics));
+        List<String> warnings = new ArrayList<>();
+        warn(
+                warnings,
+                "These topics are restored without records, because their backup is off",
+                topics.stream()
+                        .filter(topic -> !PartitionSections.isBackedUp(topic))
+                        .map(Topic::qualifiedName)
+                        .toList());
+        warn(
+                warnings,
+                "These queues are not restored, because their names are in use",
+                topics.stream()
+                        .flatMap(topic -> topic.queues().keySet().stream().map(topic.namespace()::qualify))
+                        .filter(queue -> image.queueTopic(queue) != null)
+                        .toList());
+        warn(
+                warnings,
+                "These users exist already, and keep their own passwords and tokens",
+                translation.source().access().users().keySet().stream()
+                        .filter(user -> isWholeCluster && translation.isOtherUser(user, image.access()))
+                        .toList());
+        return warnings;
+    }
+
+    private static void warn(List<String> warnings, String text, List<?> names) {
+        if (!names.isEmpty()) {
+            warnings.add(text + ": " + names(names) + ".");
+        }
+    }
+
+    private static String names(List<?> all) {
+        return all.stream().map(Object::toString).sorted().limit(NAMES_SHOWN).collect(Collectors.joining(", "))
+                + (all.size() > NAMES_SHOWN ? " and " + (all.size() - NAMES_SHOWN) + " more" : "");
+    }
+
+    private static int newUsers(RestorePoint point, AccessImage known) {
+        return (int) point.image().access().users().keySet().stream()
+                .filter(name -> known.user(name) == null && !known.deleted().containsKey(name))
+                .count();
+    }
+
+    private static ClusterImage changed(ClusterImage image, Outcome outcome) {
+        if (outcome instanceof Outcome.Refused refused) {
+            throw refused.fault().asException();
+        }
+        return outcome instanceof Outcome.Changed changed ? changed.image() : image;
+    }
+
+    private static UUID uuid(RestorePoint point, String repository) {
+        try {
+            return UUID.fromString(repository);
+        } catch (IllegalArgumentException e) {
+            throw point.invalid("the folder of repository " + repository + " was renamed");
+        }
+    }
+}
