@@ -58,7 +58,7 @@ public final class Broker implements RunningBroker {
         BalanceParts balance = BalanceParts.start(host, role, core, active.health());
         TieringParts tiering = TieringParts.start(host, role, core);
         tieredStorage = tiering.storage();
-        listeners = Listeners.open(host, role, core, active, balance);
+        listeners = Listeners.open(host, role, core, active, balance, tieredStorage);
         active.register(listeners.entry(), refusal::complete);
         BackgroundWork.start(host, role.own(), core);
         tiering.whenRegistered().run();

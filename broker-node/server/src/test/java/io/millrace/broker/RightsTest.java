@@ -22,6 +22,7 @@ import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CreateNamespaceRequest;
 import io.millrace.v1.CreateQueueRequest;
 import io.millrace.v1.CreateTopicRequest;
+import io.millrace.v1.DescribeBackupRequest;
 import io.millrace.v1.DescribeTopicRequest;
 import io.millrace.v1.ErrorCode;
 import io.millrace.v1.ErrorDetail;
@@ -142,6 +143,15 @@ final class RightsTest {
         all.put("CreateNamespace", "{name: 'NAME'}");
         all.put("DeleteNamespace", "{name: 'NAME'}");
         all.put("AlterQuotas", "{entity: {type: 'USER', name: 'NAME'}, unset: ['BYTES_IN']}");
+        all.put("DescribeBackup", "{}");
+        all.put("ListRepositories", "{}");
+        all.put("ListRestorePoints", "{repository: 'NAME'}");
+        all.put("CreateBackup", "{}");
+        all.put("PruneBackups", "{}");
+        all.put("InitRepository", "{}");
+        all.put("RestoreBackup", "{topic: 'NAME'}");
+        all.put("CancelRestore", "{}");
+        all.put("TestObjectStore", "{}");
         all.put("CreateUser", "{name: 'NAME'}");
         all.put("AlterUser", "{name: 'NAME', administrator: true}");
         all.put("DeleteUser", "{name: 'NAME'}");
@@ -186,6 +196,7 @@ final class RightsTest {
                         FetchRequest.getDescriptor(),
                         MoveTopicRequest.getDescriptor(),
                         ListQuotasRequest.getDescriptor(),
+                        DescribeBackupRequest.getDescriptor(),
                         ClaimRequest.getDescriptor(),
                         CreateNamespaceRequest.getDescriptor(),
                         InitTransactionsRequest.getDescriptor(),

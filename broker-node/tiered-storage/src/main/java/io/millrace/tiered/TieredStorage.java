@@ -1,17 +1,23 @@
 package io.millrace.tiered;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.BackupStatus;
 import io.millrace.internal.v1.ManageBackupRequest.Action;
+import io.millrace.tiered.admin.StoreInspection;
 import io.millrace.tiered.backup.BackupCommands;
 import io.millrace.tiered.backup.StoreRegistration;
 import io.millrace.tiered.repository.Repositories;
+import io.millrace.tiered.restore.RestorePlan;
+import io.millrace.tiered.restore.RestoreProgress;
+import io.millrace.tiered.restore.RestoreRequest;
 import io.millrace.tiered.restore.Restores;
 import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,17 +71,45 @@ public final class TieredStorage {
     }
 
     private BackupStatus run(Caller caller, Action action) {
-        return caller.administer(Operation.ALTER, Resource.CLUSTER, false)
-                .with("backup " + action.name().toLowerCase(Locale.ROOT))
-                .get(() -> {
-                    parts().registration().register(); // the cluster may just have been finalized
-                    return parts().commands().run(action);
-                });
+        return change(caller, action.name().toLowerCase(Locale.ROOT)).get(() -> {
+            parts().registration().register(); // the cluster may just have been finalized
+            return parts().commands().run(action);
+        });
     }
 
-    /** Returns the object store, for an administrator. */
-    public Repositories repositories(Caller caller) {
+    /** Returns what lists and tests the object store. */
+    public StoreInspection inspection(Caller caller) {
+        requireAdministrator(caller);
+        return new StoreInspection(parts().repositories());
+    }
+
+    /** See {@link Restores#plan}. */
+    public RestorePlan planRestore(Caller caller, RestoreRequest request) {
+        requireAdministrator(caller);
+        return parts().restores().plan(request);
+    }
+
+    /** See {@link Restores#start}. */
+    public RestorePlan startRestore(Caller caller, RestoreRequest request) {
+        return change(caller, "restore " + request.options())
+                .get(() -> parts().restores().start(request));
+    }
+
+    public void cancelRestore(Caller caller) {
+        change(caller, "cancel").run(() -> parts().restores().cancel());
+    }
+
+    /** Returns the state of the latest restore, by this broker's metadata; empty if there was none. */
+    public Optional<RestoreProgress> restoreProgress(Caller caller) {
+        caller.require(Operation.MONITOR, Resource.CLUSTER);
+        return parts == null ? Optional.empty() : parts.restores().progress();
+    }
+
+    private static Change change(Caller caller, String command) {
+        return caller.administer(Operation.ALTER, Resource.CLUSTER, false).with("backup " + command);
+    }
+
+    private static void requireAdministrator(Caller caller) {
         var unused = caller.administer(Operation.DESCRIBE, Resource.CLUSTER, false);
-        return parts().repositories();
     }
 }

@@ -9,7 +9,6 @@ import io.millrace.objects.store.ObjectStoreException.Kind;
 import io.millrace.text.Quote;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +16,6 @@ import java.util.OptionalLong;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -52,10 +50,6 @@ public record Repository(ObjectStore store, String id) {
         checkedId(id);
     }
 
-    public static String newId(RandomGenerator random) {
-        return HexFormat.of().toHexDigits(random.nextLong());
-    }
-
     static String checkedId(String id) {
         if (!ID.matcher(id).matches()) {
             throw new IllegalArgumentException(Quote.of(id) + " is not a valid repository id");
@@ -78,10 +72,15 @@ public record Repository(ObjectStore store, String id) {
     /** Returns the repositories in a store, sorted by id. */
     public static List<Repository> all(ObjectStore store) {
         return store.folders().stream()
-                .filter(name -> ID.matcher(name).matches())
-                .map(name -> new Repository(store, name))
-                .filter(Repository::exists)
+                .flatMap(name -> find(store, name).stream())
                 .toList();
+    }
+
+    /** Returns the repository with this id, which may be any text; empty if the store has none. */
+    public static Optional<Repository> find(ObjectStore store, String id) {
+        return ID.matcher(id).matches()
+                ? Optional.of(new Repository(store, id)).filter(Repository::exists)
+                : Optional.empty();
     }
 
     /** Writes {@code repository.json}. Fails with NO_STORE if the bucket or directory does not exist. */
@@ -108,6 +107,13 @@ public record Repository(ObjectStore store, String id) {
     /** Reads {@code repository.json}, and returns the id of the cluster that writes here. */
     public String clusterId() {
         return JsonObjects.clusterId(descriptionKey(), read(() -> store.get(descriptionKey(), MAX_JSON_BYTES)));
+    }
+
+    /** Reads the description, and writes and deletes an object that no backup uses. */
+    public void probe() {
+        String key = id + "/probes/probe";
+        put(key, JsonObjects.repository(id, clusterId()));
+        delete(key);
     }
 
     // ---- packs
@@ -208,6 +214,9 @@ public record Repository(ObjectStore store, String id) {
 
     /** Lists the restore points from a number on, by ascending number, lazily. */
     public Stream<ManifestId> manifests(long fromNumber) {
+        if (fromNumber > ObjectId.MAX_NUMBER) {
+            return Stream.empty();
+        }
         return jsonNames("manifests", id + "/manifests/" + ObjectId.digits(Math.max(0, fromNumber)))
                 .flatMap(name -> ManifestId.parse(name).stream());
     }

@@ -18,6 +18,7 @@ import io.millrace.broker.net.LimitedServerChannel;
 import io.millrace.broker.net.WriteBuffers;
 import io.millrace.broker.rpc.access.AccessService;
 import io.millrace.broker.rpc.admin.AdminService;
+import io.millrace.broker.rpc.admin.BackupService;
 import io.millrace.broker.rpc.admin.BalanceService;
 import io.millrace.broker.rpc.admin.NamespaceService;
 import io.millrace.broker.rpc.admin.QuotaService;
@@ -148,6 +149,7 @@ public final class GrpcServer {
                 .addService(new AdminService(core, settings, errors, deadlines, gate))
                 .addService(new BalanceService(settings.balanceAdmin(), errors))
                 .addService(new QuotaService(core.quotas(), errors))
+                .addService(new BackupService(settings.tieredStorage(), errors, gate))
                 .addService(positions)
                 .addService(groups)
                 .addService(new TransactionService(core, settings, transactions, errors, deadlines))

@@ -31,6 +31,7 @@ import io.millrace.broker.rpc.GrpcServer;
 import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.tiered.TieredStorage;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -51,11 +52,16 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
     private static final int CONSOLE_THREADS = 6;
 
     public static Listeners open(
-            Host host, ClusterRole role, CoreParts built, ClusterRole.Active active, BalanceParts balance) {
+            Host host,
+            ClusterRole role,
+            CoreParts built,
+            ClusterRole.Active active,
+            BalanceParts balance,
+            TieredStorage tiered) {
         BrokerConfig.Listen listen = host.config().listen();
         Core core = built.core();
         History history = new History();
-        GrpcServer grpc = startGrpc(host, built, active, balance, history);
+        GrpcServer grpc = startGrpc(host, built, active, balance, tiered, history);
         core.logins()
                 .writeLocal(
                         host.directory().root(),
@@ -112,7 +118,12 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
     }
 
     private static GrpcServer startGrpc(
-            Host host, CoreParts built, ClusterRole.Active active, BalanceParts balance, History history) {
+            Host host,
+            CoreParts built,
+            ClusterRole.Active active,
+            BalanceParts balance,
+            TieredStorage tiered,
+            History history) {
         BrokerConfig config = host.config();
         BrokerConfig.Limits limits = config.limits();
         Environment environment = host.environment();
@@ -142,6 +153,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                         active.health(),
                         balance.brokerChanges(),
                         balance.admin(),
+                        tiered,
                         history,
                         built.calls(),
                         built.readers(),

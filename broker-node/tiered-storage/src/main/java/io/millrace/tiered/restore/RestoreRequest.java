@@ -22,4 +22,13 @@ public record RestoreRequest(
 
     /** A topic's name at the restore point, and the name that it gets. They may be equal. */
     public record OneTopic(QualifiedName source, QualifiedName target) {}
+
+    /** Describes the request for the audit log, as the command line does. */
+    public String options() {
+        return (topic == null ? "the cluster" : "--topic " + topic.source() + " --as " + topic.target())
+                + (repository.isEmpty() ? "" : " --from " + repository)
+                + (at == null ? "" : " --at " + at)
+                + (skipsDamaged ? " --skip-damaged" : "")
+                + (withErasedRecords ? " --with-erased-records" : "");
+    }
 }

@@ -9,6 +9,7 @@ import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.History;
+import io.millrace.tiered.TieredStorage;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -43,6 +44,7 @@ public record GrpcSettings(
         ClusterHealth health,
         BrokerChanges brokerChanges,
         BalanceAdmin balanceAdmin,
+        TieredStorage tieredStorage,
         History history,
         Executor blocking,
         Executor readers,

@@ -1,0 +1,92 @@
+package io.millrace.broker.rpc.admin;
+
+import io.grpc.Context;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.rpc.call.Callers;
+import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.Gate;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.tiered.TieredStorage;
+import io.millrace.tiered.repository.Repositories;
+import io.millrace.tiered.restore.RestorePlan;
+import io.millrace.tiered.restore.RestoreProgress;
+import io.millrace.tiered.restore.RestoreRequest;
+import io.millrace.v1.RestoreBackupRequest;
+import io.millrace.v1.RestoreBackupResponse;
+import java.time.Instant;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+
+/** Executes calls that restore a backup. Each occupies a thread of the pool for blocking calls until it ends. */
+record RestoreCalls(TieredStorage storage, Errors errors, Gate gate) {
+    private static final long LOOK_MILLIS = 100;
+
+    void run(RestoreBackupRequest wire, ServerCallStreamObserver<RestoreBackupResponse> responses) {
+        responses.setOnCancelHandler(() -> {}); // responses to a cancelled call are then dropped
+        try {
+            Caller caller = Callers.current();
+            RestoreRequest request = request(caller, wire);
+            RestorePlan plan =
+                    wire.getDryRun() ? storage.planRestore(caller, request) : storage.startRestore(caller, request);
+            responses.onNext(RestoreBackupResponse.newBuilder()
+                    .setPlan(BackupWire.plan(plan))
+                    .build());
+            if (!wire.getDryRun()) {
+                follow(caller, responses);
+            }
+            responses.onCompleted();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            responses.onError(errors.exception(stopping()));
+        } catch (RuntimeException e) {
+            responses.onError(errors.exception(e));
+        }
+    }
+
+    private static RestoreRequest request(Caller caller, RestoreBackupRequest wire) {
+        if (wire.getTopic().isEmpty() && !wire.getNewName().isEmpty()) {
+            throw Faults.invalid(Repositories.RESOURCE, "The request has a new name, but no topic to restore.");
+        }
+        String newName = wire.getNewName().isEmpty() ? wire.getTopic() : wire.getNewName();
+        return new RestoreRequest(
+                wire.getRepository(),
+                wire.hasAtMillis() ? Instant.ofEpochMilli(wire.getAtMillis()) : null,
+                wire.getTopic().isEmpty()
+                        ? null
+                        : new RestoreRequest.OneTopic(caller.qualify(wire.getTopic()), caller.qualify(newName)),
+                wire.getSkipDamaged(),
+                wire.getWithErasedRecords());
+    }
+
+    /** Sends the changes of the progress. A slow client gets only the last one. */
+    private void follow(Caller caller, ServerCallStreamObserver<RestoreBackupResponse> responses)
+            throws InterruptedException {
+        // The cancel handler of the observer would run only after the call has returned.
+        CountDownLatch cancelled = new CountDownLatch(1);
+        Context.current().addListener(context -> cancelled.countDown(), Runnable::run);
+        RestoreProgress sent = null;
+        do {
+            RestoreProgress now = storage.restoreProgress(caller).orElseThrow();
+            boolean hasEnded = now.state() != RestoreProgress.State.RUNNING;
+            if (hasEnded || (!now.equals(sent) && responses.isReady())) {
+                responses.onNext(RestoreBackupResponse.newBuilder()
+                        .setProgress(BackupWire.progress(now))
+                        .build());
+                sent = now;
+            }
+            if (hasEnded) {
+                return;
+            }
+            if (gate.isStopping()) {
+                throw stopping();
+            }
+        } while (!cancelled.await(LOOK_MILLIS, TimeUnit.MILLISECONDS));
+    }
+
+    private static RuntimeException stopping() {
+        return Faults.unknown(
+                ErrorCode.STOPPING, Repositories.RESOURCE, "The broker is stopping. The restore continues.");
+    }
+}

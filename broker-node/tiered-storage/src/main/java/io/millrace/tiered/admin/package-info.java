@@ -1,0 +1,5 @@
+/** Shows administrators what the object store contains, and whether it works. */
+@NullMarked
+package io.millrace.tiered.admin;
+
+import org.jspecify.annotations.NullMarked;
