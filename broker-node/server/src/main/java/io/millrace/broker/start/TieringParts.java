@@ -48,6 +48,7 @@ public record TieringParts(TieredStorage storage, Runnable whenRegistered) {
         Repositories repositories = new Repositories(store, settings.url(), host.view()::image);
         StoreRegistration registration =
                 new StoreRegistration(host.brokerId(), built.core().metadata(), repositories);
+        OffloadParts.start(host, role, built, repositories);
         ScheduledExecutorService timers = parts.timers("object-store");
         BackupServices services = new BackupServices(
                 repositories,

@@ -1,14 +1,17 @@
 package io.millrace.tiered.read;
 
-import io.millrace.objects.format.ObjectId;
+import io.millrace.common.Faults;
+import io.millrace.error.Fault;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.replication.extent.ExtentReader;
 import io.millrace.replication.extent.ExtentReader.Damage;
 import io.millrace.storage.PackId;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.tiered.repository.Repositories;
 import java.nio.ByteBuffer;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,8 +19,16 @@ import org.jspecify.annotations.Nullable;
  * a missing or damaged pack is a result.
  *
  * @param repositories by their number in the cluster
+ * @param doubt returns why the store may lack objects that are not lost; null: there is no such reason
  */
-public record StoredBlocks(IntFunction<Repository> repositories) {
+public record StoredBlocks(IntFunction<Repository> repositories, Supplier<@Nullable Fault> doubt) {
+    /** While the brokers change to another URL, its objects may not have been copied yet. */
+    public static StoredBlocks of(Repositories repositories) {
+        return new StoredBlocks(
+                repositories::get,
+                () -> repositories.disagreement(repositories.image().get()));
+    }
+
     /**
      * What the store has of a block.
      *
@@ -35,12 +46,16 @@ public record StoredBlocks(IntFunction<Repository> repositories) {
     private Content readOnce(ExtentRow block) {
         PackId pack = block.location().pack();
         try {
-            ByteBuffer bytes = ByteBuffer.wrap(
-                    repository(pack).readPack(id(pack), block.location().position(), block.length()));
+            ByteBuffer bytes = ByteBuffer.wrap(repository(pack)
+                    .readPack(Repositories.objectId(pack), block.location().position(), block.length()));
             return new Content(bytes, ExtentReader.firstDamage(bytes, block));
         } catch (ObjectStoreException e) {
             if (!e.isLoss()) {
                 throw e;
+            }
+            Fault reason = doubt.get();
+            if (reason != null) {
+                throw Faults.unavailable(Repositories.RESOURCE, e.getMessage() + ". " + reason.message());
             }
             return new Content(null, lost(block, String.valueOf(e.getMessage())));
         }
@@ -48,14 +63,14 @@ public record StoredBlocks(IntFunction<Repository> repositories) {
 
     /** Returns the size of a pack; -1: it is missing. */
     long size(PackId pack) {
-        return repository(pack).packSize(id(pack)).orElse(-1);
+        return repository(pack).packSize(Repositories.objectId(pack)).orElse(-1);
     }
 
     /** Returns why the index of a pack cannot be read; null: it can. */
     @Nullable
     String indexDamage(PackId pack) {
         try {
-            repository(pack).packIndex(id(pack));
+            repository(pack).packIndex(Repositories.objectId(pack));
             return null;
         } catch (ObjectStoreException e) {
             if (!e.isLoss()) {
@@ -66,7 +81,7 @@ public record StoredBlocks(IntFunction<Repository> repositories) {
     }
 
     String key(PackId pack) {
-        return repository(pack).packKey(id(pack));
+        return repository(pack).packKey(Repositories.objectId(pack));
     }
 
     /** Returns the size that a pack needs to contain a block. */
@@ -80,9 +95,5 @@ public record StoredBlocks(IntFunction<Repository> repositories) {
 
     private Repository repository(PackId pack) {
         return repositories.apply(pack.repository());
-    }
-
-    private static ObjectId id(PackId pack) {
-        return new ObjectId(pack.backup(), pack.random());
     }
 }

@@ -3,6 +3,8 @@ package io.millrace.tiered.read;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.fixture.FaultyStore.Operation;
 import io.millrace.objects.format.ObjectId;
@@ -26,6 +28,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,6 +44,7 @@ final class RemoteReadBufferTest {
     private final Repository repository;
     private final RemoteReadBuffer buffer;
     private final List<ExtentRow> blocks;
+    private @Nullable Fault doubt;
 
     RemoteReadBufferTest(@TempDir Path directory) throws IOException {
         root = Files.createDirectory(directory.resolve("store"));
@@ -48,7 +52,10 @@ final class RemoteReadBufferTest {
         repository = new Repository(store, "one");
         repository.create("cluster");
         buffer = new RemoteReadBuffer(
-                new StoredBlocks(number -> repository), (long) CAPACITY * batch.remaining(), loads::add, time);
+                new StoredBlocks(number -> repository, () -> doubt),
+                (long) CAPACITY * batch.remaining(),
+                loads::add,
+                time);
         blocks = IntStream.range(0, 8).mapToObj(this::upload).toList();
     }
 
@@ -181,6 +188,17 @@ final class RemoteReadBufferTest {
     }
 
     @Test
+    void aPackThatMayNotHaveBeenCopiedYetIsAnOutage() {
+        store.delete(key(0));
+        doubt = Fault.of(ErrorCode.INVALID_CONFIG, "backup", "Broker 2 has another URL.");
+
+        pending(0);
+        runLoads();
+
+        assertThat(pending(0)).hasMessageContaining("another URL");
+    }
+
+    @Test
     void damagedBytesAreReadOnceMore() throws IOException {
         byte[] bytes = Files.readAllBytes(root.resolve(key(0)));
         bytes[100]++;
@@ -195,7 +213,8 @@ final class RemoteReadBufferTest {
 
     @Test
     void aBlockLargerThanTheBufferIsLoadedAlone() {
-        RemoteReadBuffer small = new RemoteReadBuffer(new StoredBlocks(number -> repository), 10, loads::add, time);
+        RemoteReadBuffer small =
+                new RemoteReadBuffer(new StoredBlocks(number -> repository, () -> doubt), 10, loads::add, time);
 
         assertThat(small.request(blocks.get(0))).isNotNull();
         assertThat(small.request(blocks.get(1))).isNotNull();

@@ -1,0 +1,43 @@
+package io.millrace.tiered.read;
+
+import io.millrace.broker.clean.BackupErasures.Copies;
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.error.Fault;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.tiered.repository.Repositories;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Finds out how long the object store keeps a record that is erased now. Thread safe; blocks.
+ *
+ * @param retention of restore points
+ */
+public record ErasedCopies(Repositories repositories, Duration retention, InstantSource clock) {
+    public Copies describe() {
+        ClusterImage image = repositories.image().get();
+        BackupState state = image.backups();
+        List<String> keptBy = new ArrayList<>();
+        Fault obstacle = repositories.obstacle(image);
+        if (obstacle != null) {
+            keptBy.add("stopped backups. " + obstacle.message());
+        }
+        try {
+            for (int number = 1; number <= state.repositories().size(); number++) {
+                Repository repository = repositories.get(number);
+                if (number == state.current()) {
+                    repository.lockIds().forEach(lock -> keptBy.add("the lock " + repository.lockKey(lock)));
+                } else if (repository.exists()) {
+                    keptBy.add("repository " + repository.id() + ", in which this cluster deletes nothing");
+                }
+            }
+        } catch (ObjectStoreException e) {
+            keptBy.add("the object store, which cannot be read: " + e.getMessage());
+        }
+        return new Copies(clock.millis() + retention.toMillis(), keptBy);
+    }
+}
