@@ -7,8 +7,8 @@ import java.util.List;
 
 /** The commands of backups and tiered storage. They need formats 3, and only the shard's leader issues them. */
 public sealed interface TieringCommand<R extends CommandResult> extends ShardCommand.Tiering<R> {
-    /** Maximum number of blocks in a command. Its apply then takes about as long as that of 10,000 rows. */
-    int MAX_BLOCKS = 500;
+    /** Maximum number of blocks in a command. Writes wait for its apply, which then takes about 10 ms. */
+    int MAX_BLOCKS = 200;
 
     /** Estimated size of a block in an entry's header. */
     int BLOCK_BYTES = 128;
