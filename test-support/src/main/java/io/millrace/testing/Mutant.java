@@ -17,8 +17,12 @@ import javax.tools.ToolProvider;
 
 /** Loads a second copy of the broker and of the model, in which some source files are edited. */
 public final class Mutant extends URLClassLoader {
-    private static final List<String> COPIED =
-            List.of("io.millrace.replication.", "io.millrace.broker.", "io.millrace.amqp.", "io.millrace.kafka.");
+    private static final List<String> COPIED = List.of(
+            "io.millrace.replication.",
+            "io.millrace.broker.",
+            "io.millrace.amqp.",
+            "io.millrace.tiered.",
+            "io.millrace.kafka.");
 
     /**
      * Replaces a text that occurs exactly once.

@@ -9,10 +9,10 @@ import io.millrace.storage.index.ExtentRows;
 import java.util.List;
 
 /** Checks the rows of a partition against each other. */
-final class BlockInvariants {
+public final class BlockInvariants {
     private BlockInvariants() {}
 
-    static void check(Rows rows, Partition partition) {
+    public static void check(Rows rows, Partition partition) {
         int handle = partition.handle();
         List<ExtentRow> stored = ExtentRows.overlapping(rows, handle, 0, Long.MAX_VALUE, Integer.MAX_VALUE);
         List<ExtentRow> uploaded = BlockRows.overlapping(rows, handle, 0, Long.MAX_VALUE);
@@ -74,7 +74,7 @@ final class BlockInvariants {
     }
 
     /** Throws an error whose message begins with the name of the invariant. */
-    static void require(String invariant, boolean holds, Object witness) {
+    public static void require(String invariant, boolean holds, Object witness) {
         if (!holds) {
             throw new AssertionError(invariant + ": " + witness);
         }

@@ -60,7 +60,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The rows and commands of blocks. {@link BackupModel} covers how they interleave. */
+/** The rows and commands of blocks. {@code BackupModelTest} covers how they interleave. */
 class BlocksTest {
     private static final Path GOLDEN = Path.of("src/test/resources/golden/blocks.txt");
     private static final HexFormat HEX = HexFormat.of();

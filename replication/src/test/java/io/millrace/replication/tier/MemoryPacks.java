@@ -19,15 +19,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The packs of an object store, in memory. A read never waits. */
-final class MemoryPacks implements BlockSource {
-    final Map<PackId, ByteBuffer> packs = new LinkedHashMap<>();
+public final class MemoryPacks implements BlockSource {
+    public final Map<PackId, ByteBuffer> packs = new LinkedHashMap<>();
     int reads;
     private long lastRandom;
 
     /** A pack that is not stored yet. */
-    record Pack(PackId id, ByteBuffer bytes, List<NewBlock> blocks) {}
+    public record Pack(PackId id, ByteBuffer bytes, List<NewBlock> blocks) {}
 
-    Pack pack(long backup, List<BuiltBlock> built) {
+    public Pack pack(long backup, List<BuiltBlock> built) {
         PackId id = new PackId(1, backup, --lastRandom);
         ByteBuffer bytes = ByteBuffer.allocate(
                 built.stream().mapToInt(block -> block.bytes().remaining()).sum());
@@ -39,13 +39,13 @@ final class MemoryPacks implements BlockSource {
         return new Pack(id, bytes, blocks);
     }
 
-    List<NewBlock> put(Pack pack) {
+    public List<NewBlock> put(Pack pack) {
         packs.put(pack.id(), pack.bytes());
         return pack.blocks();
     }
 
     /** Returns the plans for all extents of a partition that are in no block. */
-    static List<BlockPlan> plans(Rows rows, Partition partition, long maxSpanMillis) {
+    public static List<BlockPlan> plans(Rows rows, Partition partition, long maxSpanMillis) {
         List<BlockPlan> plans = new ArrayList<>();
         BlockPlan plan = BlockPlans.next(rows, partition, 0, maxSpanMillis);
         while (plan != null) {

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Drives a real reassignment between two shards, one call at a time. */
-final class ModelReassignment {
+public final class ModelReassignment {
     private static final ReassignmentState.Limits LIMITS = new ReassignmentState.Limits(
             400, 4, 100, Duration.ofSeconds(9), Duration.ofSeconds(9), Duration.ofSeconds(9));
 
@@ -29,7 +29,7 @@ final class ModelReassignment {
     private boolean isCommitted;
 
     /** @param commit changes the owner in the metadata */
-    ModelReassignment(
+    public ModelReassignment(
             long id, List<PartitionId> partitions, SteppedShard source, SteppedShard target, Runnable commit) {
         this.id = id;
         this.source = source;
@@ -39,7 +39,7 @@ final class ModelReassignment {
     }
 
     /** Returns false once both shards have ended the reassignment. */
-    boolean step() {
+    public boolean step() {
         if (unexpected != null) {
             throw new AssertionError("REASSIGNMENT: " + unexpected, unexpected);
         }

@@ -1,4 +1,4 @@
-/** Tests of snapshots and blocks, and the model of backups. */
+/** Tests of snapshots and blocks. */
 @NullMarked
 package io.millrace.replication.tier;
 

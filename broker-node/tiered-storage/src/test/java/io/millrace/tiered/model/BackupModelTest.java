@@ -1,9 +1,9 @@
-package io.millrace.replication.tier;
+package io.millrace.tiered.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.replication.tier.BackupModel.Progress;
 import io.millrace.testing.Seeds;
+import io.millrace.tiered.model.BackupModel.Progress;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;

@@ -1,8 +1,12 @@
-package io.millrace.replication.tier;
+package io.millrace.tiered.model;
 
 import static io.millrace.replication.tier.BlockInvariants.require;
 
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.format.ObjectId;
+import io.millrace.replication.tier.MemoryPacks;
 import io.millrace.storage.PackId;
+import io.millrace.tiered.gc.CollectionRules;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -49,22 +53,27 @@ final class ModelStore {
 
     /** Returns the steps of a garbage collection. A wrong clock may choose any restore point as the oldest. */
     List<Runnable> collection(Random random) {
-        Long chosen = pick(manifests.tailMap(oldest, true).navigableKeySet(), random);
-        if (chosen == null) {
+        List<ManifestId> points = manifests.keySet().stream()
+                .map(number -> new ManifestId(number, number, 0))
+                .toList();
+        ManifestId kept = CollectionRules.oldestKept(points, oldest, random.nextLong(oldest + 8));
+        if (kept == null) {
             return List.of();
         }
+        long chosen = kept.number();
         oldest = chosen;
         Set<PackId> named = Objects.requireNonNull(manifests.get(chosen));
-        List<Long> seenLocks = new ArrayList<>();
+        List<ObjectId> seenLocks = new ArrayList<>();
         List<PackId> garbage = new ArrayList<>();
         return List.of(
                 () -> manifests.headMap(chosen).clear(),
-                () -> seenLocks.addAll(locks),
+                () -> locks.forEach(lock -> seenLocks.add(new ObjectId(lock, 0))),
                 () -> {
                     if (manifests.containsKey(chosen)) {
                         garbage.addAll(packs.packs.keySet());
-                        garbage.removeIf(pack -> pack.backup() >= chosen || named.contains(pack));
-                        garbage.removeIf(pack -> seenLocks.stream().anyMatch(lock -> pack.backup() <= lock));
+                        garbage.removeIf(pack -> named.contains(pack)
+                                || !CollectionRules.isCollectable(
+                                        new ObjectId(pack.backup(), pack.random()), chosen, seenLocks));
                     }
                 },
                 () -> garbage.forEach(pack -> deletedPacks += packs.packs.remove(pack) == null ? 0 : 1));

@@ -1,4 +1,4 @@
-package io.millrace.replication.tier;
+package io.millrace.tiered.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,7 +25,7 @@ class BackupRulesTest {
                 "a snapshot ends its entry | CAUSE | write/EntryAssembler | instanceof TakeSnapshot) | == null)",
                 "fenced partitions are saved | CAUSE | state/snapshot/ShardExport | ReassignmentRow.get(view).isInCutover() | false",
                 "number of the backup | DELETED | state/command/TieringCommands | command.backup() != last | false",
-                "lock | LOCKED | tier/ModelStore | locks.add(chosen) | {}",
+                "lock | LOCKED | gc/CollectionRules | lock.number() < object.number() | true",
                 "digest | ERASED | state/command/BlockChanges | ExtentRows.digest(extents) != uploaded.seen() | false",
                 "a replacement drops blocks | ERASED | state/row/BlockRows | block -> dropUploaded(rows, block) | block -> {}",
                 "last stable offset | STABLE | state/command/BlockChanges | block.lastOffset() >= partition.lastStableOffset() | false"
@@ -33,8 +33,10 @@ class BackupRulesTest {
     void aSeedFailsWithout(
             String rule, String violation, String type, String text, String replacement, @TempDir Path directory)
             throws Exception {
-        String file =
-                "src/" + (type.contains("Model") ? "test" : "main") + "/java/io/millrace/replication/" + type + ".java";
+        String sources = type.startsWith("gc/")
+                ? "src/main/java/io/millrace/tiered/"
+                : "../../replication/src/main/java/io/millrace/replication/";
+        String file = sources + type + ".java";
         try (Mutant mutant = Mutant.compile(List.of(new Mutant.Edit(file, text, replacement)), directory)) {
             long seed = 0;
             while (!mutant.failure(BackupModel.class, seed).startsWith(violation)) {

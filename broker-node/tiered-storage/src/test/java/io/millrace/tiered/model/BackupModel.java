@@ -1,4 +1,4 @@
-package io.millrace.replication.tier;
+package io.millrace.tiered.model;
 
 import static io.millrace.replication.tier.BlockInvariants.require;
 
@@ -22,6 +22,8 @@ import io.millrace.replication.state.tier.TieringCommand.BlocksChanged;
 import io.millrace.replication.state.tier.TieringCommand.DropBlocks;
 import io.millrace.replication.state.tier.TieringCommand.EvictBlocks;
 import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
+import io.millrace.replication.tier.BlockInvariants;
+import io.millrace.replication.tier.ModelReassignment;
 import io.millrace.replication.write.SteppedShard;
 import io.millrace.storage.PackId;
 import io.millrace.storage.PartitionIndex;
@@ -50,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Backs up three real shards while clients write, and while clocks drift, writers and uploads stall, leaders change and
- * partitions move. The coordinator, the metadata and garbage collection are modelled. A failure begins with its
+ * partitions move. The metadata, and the order of the steps of backups and garbage collection, are modelled. A failure begins with its
  * invariant:
  *
  * <ul>

@@ -1,4 +1,4 @@
-package io.millrace.replication.tier;
+package io.millrace.tiered.model;
 
 import io.millrace.replication.shard.ShardSnapshot;
 import io.millrace.replication.state.Partition;
@@ -9,8 +9,10 @@ import io.millrace.replication.state.tier.BlockPlan;
 import io.millrace.replication.state.tier.BlockPlans;
 import io.millrace.replication.state.tier.TieringCommand.CommitBlocks;
 import io.millrace.replication.state.tier.TieringCommand.NewBlock;
+import io.millrace.replication.tier.MemoryPacks;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.tiered.backup.ClockReading;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -24,9 +26,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The part of one shard in one backup: it reads the clock, takes the snapshot, stores packs and commits them. */
 final class ModelUpload {
-    /** Covers the drift of a clock until the instant. */
-    private static final long DRIFT_NANOS = 1_000_000;
-
     /** The blocks that the snapshot names, once the upload is complete. */
     final Map<Partition, List<ExtentRow>> content = new LinkedHashMap<>();
 
@@ -39,7 +38,6 @@ final class ModelUpload {
     private CompletableFuture<?> call = CompletableFuture.completedFuture(null);
     private @Nullable ShardSnapshot snapshot;
     private long clockNanos;
-    private long answeredNanos;
     private int pausedUntilStep;
 
     /** @param instant true time of the snapshots */
@@ -49,10 +47,10 @@ final class ModelUpload {
         this.backup = backup;
         long sentNanos = world.now;
         steps.add(() -> clockNanos = node.time().getAsLong());
-        steps.add(() -> answeredNanos = world.now);
-        steps.add(() -> take(
-                clockNanos + (instant - answeredNanos) - DRIFT_NANOS,
-                clockNanos + (instant - sentNanos) + DRIFT_NANOS));
+        steps.add(() -> {
+            ClockReading clock = new ClockReading(sentNanos, world.now, clockNanos);
+            steps.add(() -> take(clock.earliest(instant), clock.latest(instant)));
+        });
     }
 
     /** Returns false once the upload has ended. */
