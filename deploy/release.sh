@@ -36,7 +36,7 @@ CYCLONEDX=2.9.3
 documents() { # DIR
     mkdir -p "$1"
     tar -C "$home" --exclude=docs/site --exclude=node_modules -cf - README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE NOTICE docs \
-        deploy/chart deploy/demo deploy/docker deploy/monitoring integration-tests/clients proto/src/main/protobuf/millrace/v1 |
+        deploy/chart deploy/demo deploy/docker deploy/monitoring integration-tests/clients proto/src/main/protobuf/millrace/{v1,backup} |
         tar -C "$1" -xf -
 }
 
