@@ -24,7 +24,7 @@ public record BackupMetrics(BackupCoordinator coordinator) {
                 of(status -> status.getRetentionMillis() / MILLIS));
         metrics.gauge(
                 "millrace.backup.backlog.bytes",
-                "Estimated size of the records that were not uploaded when the last backup began",
+                "Estimated size of the records that the last backup still has to upload",
                 of(BackupStatus::getBacklogBytes));
         metrics.gauge(
                 "millrace.backup.failing",

@@ -33,9 +33,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Takes the backups of one term of the metadata's leader. One thread takes them; the other methods are thread safe. */
 final class BackupSequence {
-    /** How far ahead each attempt schedules its snapshot. Only an attempt that missed its instant is repeated. */
-    private static final List<Duration> LEADS =
-            List.of(Duration.ofMillis(100), Duration.ofSeconds(1), Duration.ofSeconds(1));
+    // How far ahead a snapshot is scheduled, at first and after it has missed its instant:
+    private static final Duration FIRST_LEAD = Duration.ofMillis(100);
+    private static final Duration LATER_LEAD = Duration.ofSeconds(1);
+
+    // A backup that has only missed its instant is repeated at once. That of a command outlasts an election:
+    private static final int SCHEDULED_ATTEMPTS = 2;
+    private static final int REQUESTED_ATTEMPTS = 10;
 
     private static final int MAX_VACATED = 2_000;
     private static final int MAX_SHOWN_CAUSES = 3;
@@ -96,7 +100,7 @@ final class BackupSequence {
         if (isCurrent(leaders) && !wantsFull.get() && nextVacated().isEmpty()) {
             status.unchanged(asOfMillis);
         } else {
-            var unusedPoint = take();
+            var unusedPoint = take(SCHEDULED_ATTEMPTS);
         }
     }
 
@@ -123,26 +127,34 @@ final class BackupSequence {
 
     /** Takes a restore point, or throws why that failed. */
     Manifest take() {
+        return take(REQUESTED_ATTEMPTS);
+    }
+
+    private Manifest take(int attempts) {
         boolean isFull = wantsFull.getAndSet(false);
         try {
-            return take(isFull);
+            return take(attempts, isFull);
         } catch (RuntimeException e) {
             wantsFull.compareAndSet(false, isFull);
             throw e;
         }
     }
 
-    private Manifest take(boolean isFull) {
-        for (int attempt = 0; ; attempt++) {
+    private Manifest take(int attempts, boolean isFull) {
+        for (int attempt = 1; ; attempt++) {
             Repository repository = ownership.writable();
             var unused = ownership.checkedManifests(repository, Long.MAX_VALUE);
             Map<Integer, BrokerCalls.Leader> leaders = leaders();
             BackupState.Begun begun = begin();
             List<PackId> vacated = nextVacated();
             ConsistentSnapshot snapshot = ConsistentSnapshot.take(
-                    calls, leaders, request(begun.number(), repository, isFull, vacated), LEADS.get(attempt));
+                    calls,
+                    leaders,
+                    request(begun.number(), repository, isFull, vacated),
+                    attempt == 1 ? FIRST_LEAD : LATER_LEAD);
             if (snapshot.failures().isEmpty() && snapshot.misses().isEmpty()) {
                 Manifest manifest = write(repository, begun, snapshot, isFull);
+                status.backlog(0);
                 if (snapshot.shards().values().stream().allMatch(AwaitBackupResponse.Shard::getVacated)) {
                     synchronized (vacating) {
                         vacated.forEach(vacating::remove);
@@ -150,7 +162,7 @@ final class BackupSequence {
                 }
                 return manifest;
             }
-            if (!snapshot.failures().isEmpty() || attempt == LEADS.size() - 1) {
+            if (!snapshot.failures().isEmpty() || attempt == attempts) {
                 Iterable<String> causes = Iterables.concat(snapshot.failures(), snapshot.misses());
                 throw Faults.unavailable(
                         Repositories.RESOURCE,

@@ -1,9 +1,9 @@
 package io.millrace.tiered.backup;
 
-import com.google.common.collect.Iterables;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.BackupCommand;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
@@ -51,9 +51,10 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
                 points, keptLast, now - services.retention().toMillis());
         ManifestId old = CollectionRules.oldestKept(points, keptLast, now - REPACK_AGE.toMillis());
         long oldUpTo = Math.max(oldest == null ? 0 : oldest.number(), old == null ? 0 : old.number());
+        PackSurvey survey;
         try {
-            PackSurvey survey = survey(repository, repository.manifest(Iterables.getLast(points)), oldUpTo);
-            backups.vacate(Iterables.concat(survey.erased(), survey.others()));
+            survey = survey(repository, repository.manifest(points.get(points.size() - 1)), oldUpTo);
+            backups.vacate(survey.vacated());
         } catch (ObjectStoreException e) {
             if (e.isLoss()) {
                 backups.forgetSnapshots();
@@ -62,6 +63,21 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
         }
         if (oldest != null) {
             collect(repository, repository.manifest(oldest));
+        }
+        requireNoLoss(repository, survey);
+    }
+
+    private static void requireNoLoss(Repository repository, PackSurvey survey) {
+        if (!survey.lost().isEmpty()) {
+            throw Faults.failed(
+                    ErrorCode.CORRUPT,
+                    Repositories.RESOURCE,
+                    "Packs of the newest restore point are missing or truncated: "
+                            + survey.lost().size() + ", such as "
+                            + repository.packKey(
+                                    Repositories.objectId(survey.lost().get(0)))
+                            + ". Records that are still local are uploaded again. To list the others, run:"
+                            + " millrace verify");
         }
     }
 
@@ -125,7 +141,8 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
             point = backup.get();
             PackSurvey survey = survey(repository, point, 0);
             if (survey.erased().isEmpty()) {
-                backups.vacate(survey.others());
+                backups.vacate(survey.vacated());
+                requireNoLoss(repository, survey); // an earlier restore point may still have those records
                 break;
             }
             stalls = survey.erased().size() < fewest ? 0 : stalls + 1;

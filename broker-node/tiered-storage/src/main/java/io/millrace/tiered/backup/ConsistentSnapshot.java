@@ -90,7 +90,7 @@ record ConsistentSnapshot(
         for (int id : metadata.servingShards()) {
             AwaitBackupResponse.Shard report = shards.get(id);
             if (!leaders.containsKey(id)) {
-                failures.add("Shard " + id + " has no leader that responds.");
+                misses.add("Shard " + id + " has no leader that responds.");
             } else if (report != null && !report.getFailure().isEmpty()) {
                 failures.add("Shard " + id + ": " + report.getFailure());
             } else if (report != null && !report.getOnTime()) {

@@ -1,5 +1,6 @@
 package io.millrace.tiered.gc;
 
+import com.google.common.collect.Iterables;
 import io.millrace.backup.v1.PackIndex;
 import io.millrace.broker.metadata.backup.ErasedTopics;
 import io.millrace.broker.metadata.image.IdBytes;
@@ -26,12 +27,19 @@ import org.jspecify.annotations.Nullable;
  * @param liveBytes that the restore point names in the cluster's own repository
  * @param deadBytes the other bytes of the packs there
  * @param erased packs that the restore point names, and that may contain erased records
+ * @param lost packs that it names, and that are missing or too short. Their local blocks can be uploaded again
  * @param others packs of other repositories, and then old ones that are less than half live
  * @param clean the topics of pending erasures that no pack in {@code erased} concerns
  */
-public record PackSurvey(long liveBytes, long deadBytes, List<PackId> erased, List<PackId> others, List<UUID> clean) {
+public record PackSurvey(
+        long liveBytes, long deadBytes, List<PackId> erased, List<PackId> lost, List<PackId> others, List<UUID> clean) {
     /** Maximum length of {@link #others}. A later survey finds the rest. */
     private static final int MAX_PACKS = 100_000;
+
+    /** Returns all packs that are to be vacated, the most urgent first. */
+    public Iterable<PackId> vacated() {
+        return Iterables.concat(erased, lost, others);
+    }
 
     /**
      * @param number that the cluster's rows use for the repository
@@ -69,6 +77,7 @@ public record PackSurvey(long liveBytes, long deadBytes, List<PackId> erased, Li
                 if (live == null) {
                     continue;
                 }
+                live.found(listed.size());
                 liveBytes += Math.min(live.bytes(), listed.size());
                 Set<UUID> concerned = erasuresIn(listed, live, pending);
                 clean.removeAll(concerned);
@@ -86,6 +95,10 @@ public record PackSurvey(long liveBytes, long deadBytes, List<PackId> erased, Li
                     liveBytes,
                     allBytes - liveBytes,
                     erased,
+                    usage.packs().stream()
+                            .filter(pack -> pack.repository() == number && !usage.isFound(pack))
+                            .limit(MAX_PACKS)
+                            .toList(),
                     Stream.concat(foreign, sparse.stream()).limit(MAX_PACKS).toList(),
                     List.copyOf(clean));
         }

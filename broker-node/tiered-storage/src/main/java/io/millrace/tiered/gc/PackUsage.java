@@ -22,6 +22,8 @@ final class PackUsage {
         private int[] positions = new int[2];
         private int blocks;
         private long bytes;
+        private int end;
+        private boolean isFound;
 
         private void add(SnapshotEntry.Block block) {
             if (blocks == positions.length) {
@@ -29,6 +31,12 @@ final class PackUsage {
             }
             positions[blocks++] = block.getPosition();
             bytes += block.getLength();
+            end = Math.max(end, block.getPosition() + block.getLength());
+        }
+
+        /** Notes the size of the pack in a listing. */
+        void found(long size) {
+            isFound = size >= end;
         }
 
         int blocks() {
@@ -74,6 +82,12 @@ final class PackUsage {
     @Nullable
     Live of(PackId pack) {
         return packs.get(pack);
+    }
+
+    /** Whether the pack was {@linkplain Live#found found}, and is long enough for its blocks. */
+    boolean isFound(PackId pack) {
+        Live live = packs.get(pack);
+        return live != null && live.isFound;
     }
 
     Set<PackId> packs() {

@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.AwaitBackupRequest;
 import io.millrace.internal.v1.AwaitBackupResponse;
@@ -154,14 +155,21 @@ public final class Uploads implements AutoCloseable {
                             .snapshots()
                             .take(run.number(), request.getEarliestNanos(), request.getLatestNanos())
                             .thenCompose(snapshot -> upload(run, uploader, snapshot));
-            reports.add(report.exceptionally(failure -> AwaitBackupResponse.Shard.newBuilder()
-                            .setFailure(StoreFaults.of(failure).message())
-                            .build())
+            reports.add(report.exceptionally(Uploads::failed)
                     .thenApply(done -> done.toBuilder().setId(id).build()));
         }
         started = new Started(run, reports);
         writeDelays.accept(request.getLatestNanos() - request.getEarliestNanos());
         return StartBackupResponse.getDefaultInstance();
+    }
+
+    /** After a change of the leader the snapshot counts as missed, so that the coordinator tries again at once. */
+    private static AwaitBackupResponse.Shard failed(Throwable failure) {
+        Fault fault = StoreFaults.of(failure);
+        boolean isMissed = fault.code() == ErrorCode.NOT_LEADER || fault.code() == ErrorCode.UNKNOWN_OUTCOME;
+        return AwaitBackupResponse.Shard.newBuilder()
+                .setFailure(isMissed ? "" : fault.message())
+                .build();
     }
 
     /** The rewrites are a task of their own, so that they queue behind the new records of the other shards. */

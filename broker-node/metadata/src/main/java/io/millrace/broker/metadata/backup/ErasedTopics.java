@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public record ErasedTopics(Map<UUID, Erasure> byTopic) {
     public static final ErasedTopics NONE = new ErasedTopics(Map.of());
 
-    /** Stands for all topics, once too many have erasures. */
+    /** Represents all topics, once too many have erasures. */
     public static final UUID ALL_TOPICS = new UUID(0, 0);
 
     static final int MAX_TOPICS = 500;
