@@ -197,3 +197,44 @@ groups:
           summary: 'Namespace {{ $labels.name }} uses {{ $value | humanizePercentage }} of its storage quota.'
           description: 'At the limit, its writes are refused.'
           runbook: docs/operate/runbook.md#millracenamespacefillsup
+      - alert: MillraceBackupLags
+        expr: 'millrace_backup_lag_seconds > millrace_backup_interval_seconds + 900'
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The newest restore point is {{ $value | humanizeDuration }} behind.'
+          description: 'A disaster would lose the changes of this time.'
+          runbook: docs/operate/runbook.md#millracebackuplags
+      - alert: MillraceBackupFails
+        expr: 'millrace_backup_failing == 1'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Backups or their garbage collection have been failing for 5 minutes.'
+          description: 'Without uploads no records are offloaded, and the disks fill up.'
+          runbook: docs/operate/runbook.md#millracebackupfails
+      - alert: MillraceBackupFenced
+        expr: 'millrace_backup_fenced == 1'
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Backups have stopped, because another cluster writes to the repository.'
+          description: 'A copy of the data directories runs elsewhere, or they were rolled back.'
+          runbook: docs/operate/runbook.md#millracebackupfenced
+      - alert: MillraceBackupLockOld
+        expr: 'millrace_backup_oldest_lock_seconds > 2 * millrace_backup_retention_seconds'
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A lock has kept old backups for {{ $value | humanizeDuration }}.'
+          description: 'Deleted and erased records stay in the object store.'
+          runbook: docs/operate/runbook.md#millracebackuplockold
+      - alert: MillraceObjectDamaged
+        expr: 'increase(millrace_object_store_damaged_blocks_total[1h]) > 0'
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Broker {{ $labels.instance }} found missing or damaged records in the object store.'
+          description: 'Offloaded records may be unreadable, and restore points incomplete.'
+          runbook: docs/operate/runbook.md#millraceobjectdamaged

@@ -51,13 +51,16 @@ class MonitoringTest {
     @TempDir
     static Path directory;
 
+    @TempDir
+    static Path objects;
+
     private static TestBroker broker;
 
     /** With something of each kind that has figures. */
     @BeforeAll
     static void start() {
         new TestCertificates().broker(directory.resolve("tls"), 1);
-        broker = TestBroker.start(directory);
+        broker = TestBroker.start(directory, "object-store.url=" + objects);
         broker.createTopic("letters", 2);
         var unusedStored = broker.produce()
                 .publish(PublishRequest.newBuilder()
