@@ -26,9 +26,18 @@ final class ConsoleIT {
     @TempDir
     Path directory;
 
+    /** Empty: backups are off. */
+    private String objectStore = "";
+
     @Test
     void actsOnKafkaAndAmqpClients() throws Exception {
         run("console.js", false, "--clients");
+    }
+
+    @Test
+    void restoresADeletedTopic() throws Exception {
+        objectStore = Files.createDirectory(directory.resolve("store")).toString();
+        run("backup.js", false);
     }
 
     @Test
@@ -58,6 +67,10 @@ final class ConsoleIT {
                                 "kafka.port=0",
                                 "--set",
                                 "amqp.port=0",
+                                "--set",
+                                "object-store.url=" + objectStore,
+                                "--set",
+                                "backup.interval=1d",
                                 "--set",
                                 "security=" + (isSecured ? "on" : "off"))
                         .under(network.wrapper(1).toArray(String[]::new))

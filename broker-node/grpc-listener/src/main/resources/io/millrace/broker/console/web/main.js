@@ -9,6 +9,7 @@ import { find, footer, sidebar } from './components/sidebar.js';
 import { toastView } from './components/toast.js';
 import { capitalized } from './format.js';
 import { accessPage } from './pages/access.js';
+import { backupPage } from './pages/backup.js';
 import { brokerPage } from './pages/broker.js';
 import { brokersPage } from './pages/brokers.js';
 import { clientsPage } from './pages/clients.js';
@@ -49,6 +50,7 @@ const LIST_PAGES = new Map(
     clients: clientsPage,
     transactions: transactionsPage,
     brokers: brokersPage,
+    backup: backupPage,
     quotas: quotasPage,
     access: accessPage,
   }),

@@ -19,6 +19,7 @@ const LISTS = [
   ['Clients', 'clients'],
   ['Transactions', 'transactions'],
   ['Brokers', 'brokers'],
+  ['Backup', 'backup'],
   ['Quotas', 'quotas'],
   ['Access', 'access'],
 ];

@@ -14,6 +14,7 @@ import { nameColumn, numeric, table } from '../components/table.js';
 import { byteRate, count, duration, percent, plural, rate, seconds } from '../format.js';
 import { link, param } from '../router.js';
 import { html, when } from '../view.js';
+import { loadBackupFindings } from './backup.js';
 import { replicaMoves } from './brokers.js';
 import { connectPanel } from './connect.js';
 import { clusterFindings, failedCheck, loadApplications } from './health.js';
@@ -100,6 +101,7 @@ export function overviewPage(_, signal) {
   const cluster = poll(signal, 5, (options) => call('Admin.DescribeCluster', { withHealth: true }, options));
   const metrics = poll(signal, 15, (options) => readMetrics({ figures: [...TILES.map(([, figure]) => figure), 'disk.full'] }, options));
   const applications = poll(signal, 5, loadApplications);
+  const backup = poll(signal, 15, loadBackupFindings);
   const topics = poll(signal, 10, (options) => call('Admin.ListTopics', { withoutPartitions: true, limit: 1 }, options));
   const connect = connectPanel(signal);
 
@@ -109,6 +111,7 @@ export function overviewPage(_, signal) {
       const findings = [
         ...failedCheck('the cluster', cluster.error),
         ...clusterFindings(described, past),
+        ...(backup.value ?? []),
         ...failedCheck('groups and queues', !cluster.error && applications.error),
         ...(applications.value?.findings ?? []),
       ];
