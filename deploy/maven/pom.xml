@@ -102,6 +102,7 @@
                 <filter>
                   <artifact>io.millrace:millrace-proto</artifact>
                   <excludes>
+                    <exclude>io/millrace/backup/**</exclude>
                     <exclude>io/millrace/internal/**</exclude>
                   </excludes>
                 </filter>
@@ -350,6 +351,10 @@
                 <relocation>
                   <pattern>io.millrace.v1</pattern>
                   <shadedPattern>io.millrace.testkit.shaded.v1</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.millrace.backup</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.backup</shadedPattern>
                 </relocation>
                 <relocation>
                   <pattern>io.millrace.internal</pattern>
