@@ -55,9 +55,9 @@ public final class BackupReport {
         if (status.liveBytes() + status.deadBytes() > 0) {
             add(
                     lines,
-                    "records",
-                    Figures.bytes(status.liveBytes()) + " current, " + Figures.bytes(status.deadBytes())
-                            + " deleted or replaced");
+                    "size",
+                    Figures.bytes(status.liveBytes()) + " used by the newest restore point, "
+                            + Figures.bytes(status.deadBytes()) + " of other data");
         }
         if (!status.error().isEmpty()) {
             Instant since = status.errorSince();

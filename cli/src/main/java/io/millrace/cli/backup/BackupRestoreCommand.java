@@ -11,6 +11,9 @@ import io.millrace.client.Backups;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.Restore;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -73,9 +76,6 @@ final class BackupRestoreCommand extends ListingCommand {
     private Restore.@Nullable Plan started;
     private String lastError = "";
 
-    /** The output for scripts. */
-    record Result(Restore.@Nullable Plan plan, Restore.@Nullable Progress result) {}
-
     @Override
     protected void check() {
         rejectIf(newName != null && topic == null, "--as requires --topic");
@@ -104,7 +104,7 @@ final class BackupRestoreCommand extends ListingCommand {
         Restore.Plan plan = backups.plan(restore);
         print(plan);
         if (isForScripts()) {
-            printValue(new Result(plan, null));
+            printValue(Map.of("plan", plan));
         } else {
             print("dry run: nothing was changed");
         }
@@ -138,7 +138,7 @@ final class BackupRestoreCommand extends ListingCommand {
         }
         line.clear();
         if (isForScripts()) {
-            printValue(new Result(started, end));
+            printValue(new TreeMap<>(Map.of("plan", Objects.requireNonNull(started), "result", end)));
         }
         if (end.state() != Restore.State.DONE) {
             throw new CliException(ExitCode.FAILURE, BackupReport.describe(end));
