@@ -36,17 +36,22 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Enforces the dependencies of docs/internals/overview.md. A rule that fails names the class and the line. */
 @AnalyzeClasses(packages = "io.millrace", importOptions = ArchitectureTest.MainCode.class)
 class ArchitectureTest {
 
-    /** Leaves out test classes, also those that other modules share as test jars. */
+    /** Leaves out test classes, also those in test jars, and generated messages, whose analysis would fill the heap. */
     static final class MainCode implements ImportOption {
+        private static final Pattern GENERATED = Pattern.compile(".*/io/millrace/(\\w+/)?v1/.*");
+
         @Override
         public boolean includes(Location location) {
-            return Predefined.DO_NOT_INCLUDE_TESTS.includes(location) && !location.contains("-tests.jar");
+            return Predefined.DO_NOT_INCLUDE_TESTS.includes(location)
+                    && !location.contains("-tests.jar")
+                    && !location.matches(GENERATED);
         }
     }
 
@@ -438,13 +443,13 @@ class ArchitectureTest {
     static final ArchRule noPackageCycles =
             slices().assignedFrom(eachPackage()).should().beFreeOfCycles();
 
-    /** Generated code, and the client's public package, whose classes cannot move, may be larger. */
+    /** The client's public package, whose classes cannot move, may be larger. */
     @ArchTest
     static void packagesAreSmall(JavaClasses all) {
         Map<String, Long> sizes = all.stream()
                 .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
                 .collect(Collectors.groupingBy(JavaClass::getPackageName, TreeMap::new, Collectors.counting()));
-        sizes.keySet().removeAll(Set.of("io.millrace.v1", "io.millrace.internal.v1", "io.millrace.client"));
+        sizes.remove("io.millrace.client");
         sizes.values().removeIf(size -> size <= MAX_PACKAGE_SIZE);
         assertThat(sizes)
                 .as("packages with more than %d classes", MAX_PACKAGE_SIZE)
