@@ -23,6 +23,12 @@ resources:
 # Broker settings from docs/reference/configuration.md, for example {"limits.max-calls-per-connection": "512"}
 settings: {}
 
+# Credentials for backups to S3; set object-store.url in `settings` (see docs/operate/backup.md).
+# Name of a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+objectStoreSecret: ""
+# Name of an existing service account, for object-store.authentication web-identity or container.
+serviceAccountName: ""
+
 # Broker certificates. Without them, a new installation fails and prints the commands that create them.
 # Every pod can read all private keys in the Secret.
 tls:

@@ -6,6 +6,8 @@ imagePullSecrets: [{name: registry}]
 settings:
   limits.max-calls-per-connection: "512"
   stop.grace: 20s
+objectStoreSecret: millrace-s3
+serviceAccountName: millrace
 kafka:
   enabled: true
   outside: ["k1.example.org:9093", "k2.example.org:9093", "k3.example.org:9093", "k4.example.org:9093", "k5.example.org:9093"]

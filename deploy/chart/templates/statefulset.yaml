@@ -43,6 +43,9 @@ spec:
       # Service links would set variables such as MILLRACE_PORT, which the broker rejects as unknown settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ . }}
+      {{- end }}
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       securityContext:
         runAsNonRoot: true
@@ -122,6 +125,11 @@ spec:
                   fieldPath: metadata.name
             - name: MILLRACE_HEAP
               value: {{ .Values.heap | quote }}
+          {{- with .Values.objectStoreSecret }}
+          envFrom:
+            - secretRef:
+                name: {{ . }}
+          {{- end }}
           ports:
             - name: grpc
               containerPort: 7070
