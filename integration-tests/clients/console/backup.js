@@ -23,7 +23,7 @@ async function restoreDeletedTopic(page) {
   await page.getByText('survives').first().waitFor();
 }
 
-const showBackup = (page) => inspectAll(page, { backup: '#/backup' });
+const showBackup = (page) => inspectAll(page, { backup: '#/backup', 'backup-overview': '#/' });
 
 await withBrowser(async (browser) => {
   await onPage(browser, 'desktop', restoreDeletedTopic);

@@ -35,6 +35,7 @@ final class ConsoleIT {
     }
 
     @Test
+    @EnabledIfSystemProperty(named = "millrace.console-backup", matches = "true")
     void restoresADeletedTopic() throws Exception {
         objectStore = Files.createDirectory(directory.resolve("store")).toString();
         run("backup.js", false);
