@@ -407,6 +407,7 @@ class FormatsTest {
                 .containsExactlyInAnyOrderElementsOf(Arrays.stream(ShardCommand.class.getPermittedSubclasses())
                         // Each family of commands has its own golden file. That of transactions has the barrier.
                         .filter(each -> !each.isInterface() && each != ShardCommand.ReadBarrier.class)
+                        .filter(each -> each != ShardCommand.RestoreRows.class) // in forwarded-commands.txt
                         .map(each -> (Class<?>) each)
                         .toList());
     }
