@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.snapshot;
 
 import com.google.protobuf.ByteString;
 import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
@@ -23,14 +24,19 @@ public final class MetadataSnapshot {
 
     private MetadataSnapshot() {}
 
-    /** Writes the image without its brokers. */
+    /** Writes the image without its brokers and their settings. */
     public static void write(ClusterImage image, Consumer<SnapshotEntry> out) {
         image.topics().all().stream()
                 .filter(topic -> topic.state() == Topic.State.LIVE)
                 .sorted(Comparator.comparing(topic -> topic.qualifiedName().key()))
                 .forEach(topic -> out.accept(entry(topic)));
         SortedRows rows = new SortedRows();
-        MetadataRows.write(rows, ClusterImage.EMPTY, image);
+        BackupState backups = image.backups();
+        for (int broker : backups.urls().keySet()) {
+            backups = backups.withUrl(broker, "");
+        }
+        MetadataRows.write(
+                rows, ClusterImage.EMPTY, image.next().backups(backups).build());
         rows.forEach((key, value) -> {
             if (key[0] != BROKER_ROW) {
                 out.accept(SnapshotEntry.newBuilder()
