@@ -1,0 +1,304 @@
+package io.millrace.broker.tiered;
+
+import static io.millrace.broker.fixture.TextRecords.committed;
+import static io.millrace.broker.fixture.TextRecords.record;
+import static io.millrace.broker.tiered.ExampleCluster.SOON;
+import static io.millrace.broker.tiered.ExampleCluster.commit;
+import static io.millrace.broker.tiered.ExampleCluster.position;
+import static io.millrace.broker.tiered.ExampleCluster.send;
+import static io.millrace.broker.tiered.RestoreClusterTest.awaitActive;
+import static io.millrace.broker.tiered.RestoreClusterTest.restore;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.UnknownFieldSet;
+import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.client.Backups;
+import io.millrace.client.Consumer;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
+import io.millrace.client.NewTopic;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueSettings;
+import io.millrace.client.Restore;
+import io.millrace.client.StartAt;
+import io.millrace.client.TopicPartition;
+import io.millrace.error.ErrorCode;
+import io.millrace.objects.format.Manifest;
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.format.ObjectId;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.format.SnapshotWriter;
+import io.millrace.objects.store.DirectoryStore;
+import io.millrace.replication.state.snapshot.SnapshotMerge;
+import io.millrace.time.Time;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The restore of one topic, and what a restore refuses. */
+@Timeout(240)
+class RestoreTopicTest {
+    private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+    private static final Restore COPY = Restore.topic("orders", "copy");
+
+    @TempDir
+    Path directory;
+
+    private Path store;
+    private TestBroker broker;
+    private MillraceClient client;
+    private Backups backups;
+
+    @BeforeEach
+    void start() throws IOException {
+        store = Files.createDirectory(directory.resolve("store"));
+        start("source", Time.system());
+        client.admin().createTopic(NewTopic.of("orders", 1).configuredBy(Map.of("retention.millis", "3600000")));
+    }
+
+    private void start(String name, Time time) {
+        broker = TestBroker.start(
+                directory.resolve(name), time, "object-store.url=" + store, "backup.interval=1d", "storage.shards=1");
+        client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort());
+        backups = client.admin().backups();
+        awaitActive(client);
+    }
+
+    @AfterEach
+    void stop() {
+        client.close();
+        broker.close();
+    }
+
+    @Test
+    void restoresAnEarlierStateBesideTheTopicAndThenInItsPlace() {
+        client.queues().create("work", "orders", true, QueueSettings.DEFAULT);
+        send(client, "orders", "a", "b");
+        commit(client, "billing", ORDERS, 1);
+        Instant earlier = backUp();
+        send(client, "orders", "c");
+        commit(client, "billing", ORDERS, 3);
+        backUp();
+
+        Restore.Plan plan = restore(backups, COPY.at(earlier));
+
+        assertThat(plan.warnings()).singleElement().asString().contains("names are in use: work.");
+        assertThat(committed(client, "copy")).containsExactly("a", "b");
+        assertThat(position(client, "billing", new TopicPartition("copy", 0))).isOne();
+        assertThat(position(client, "billing", ORDERS)).isEqualTo(3);
+        assertThat(client.queues().describe("work").queue().topic()).isEqualTo("orders");
+        assertRefused(() -> backups.plan(COPY), ErrorCode.TOPIC_ALREADY_EXISTS, "");
+
+        client.queues().deleteWithTopic("work", true);
+        client.groups().delete("billing", true);
+        Instant beforeDeletion =
+                Objects.requireNonNull(backups.status().newest()).time();
+        backUp();
+        Restore same = Restore.topic("orders", "orders");
+        assertRefused(() -> backups.plan(same), ErrorCode.UNKNOWN_TOPIC, "--at");
+        restore(backups, same.at(beforeDeletion));
+        stop();
+        start("source", Time.system());
+
+        assertThat(committed(client, "orders")).containsExactly("a", "b", "c");
+        assertThat(position(client, "billing", ORDERS)).isEqualTo(3);
+        assertThat(client.queues().describe("work").partitions().get(0).pending())
+                .isEqualTo(3);
+    }
+
+    @Test
+    void recordsThatAreOlderThanTheirRetentionGetTheRestOfIt() {
+        send(client, "orders", "a");
+        backUp();
+        stop();
+
+        start("later", Time.of(InstantSource.offset(InstantSource.system(), Duration.ofDays(3)), System::nanoTime));
+        restore(backups, COPY);
+
+        assertThat(committed(client, "copy")).containsExactly("a");
+    }
+
+    @Test
+    void completesATransactionThatHadCommittedAndAbortsAnother() {
+        send(client, "orders", "a", "b");
+        try (Consumer consumer = client.newConsumer()) {
+            consumer.claim("billing", List.of(ORDERS), StartAt.start());
+            SOON.until(() -> client.transactions("t", Duration.ofMinutes(10))
+                            .run(consumer, Duration.ofSeconds(1), (transaction, records) -> {
+                                transaction.send(record("orders", "pending"));
+                                transaction.flush();
+                                backUp();
+                            })
+                    > 0);
+        }
+        Repository repository = repository();
+        Manifest open = newest(repository);
+
+        restore(backups, Restore.topic("orders", "aborted"));
+        rewrite(repository, open, entries -> {
+            SnapshotEntry.OpenTransaction transaction = entries.stream()
+                    .filter(SnapshotEntry::hasOpenTransaction)
+                    .findAny()
+                    .orElseThrow()
+                    .getOpenTransaction();
+            entries.add(SnapshotEntry.newBuilder()
+                    .setDecision(SnapshotEntry.CommitDecision.newBuilder()
+                            .setProducerId(transaction.getProducerId())
+                            .setNumber(transaction.getNumber()))
+                    .build());
+            return entries;
+        });
+        restore(backups, Restore.topic("orders", "committed"));
+
+        send(client, "aborted", "later");
+        assertThat(committed(client, "aborted")).containsExactly("a", "b", "later");
+        assertThat(committed(client, "committed")).containsExactly("a", "b", "pending");
+    }
+
+    @Test
+    void namesDamagedRangesAndSkipsThemOnlyOnRequest() throws IOException {
+        for (String value : List.of("a", "b", "c", "d")) {
+            send(client, "orders", value);
+            backUp();
+        }
+        List<Repository.Listed> packs = repository().packs().toList();
+        Files.delete(store.resolve(packs.get(1).key()));
+        Files.write(store.resolve(packs.get(3).key()), new byte[10]);
+
+        assertThat(backups.plan(COPY).damage())
+                .containsExactly(
+                        new Restore.Damage(
+                                "orders", 0, 1, 1, "object " + packs.get(1).key() + " is missing"),
+                        new Restore.Damage(
+                                "orders", 0, 3, 3, "object " + packs.get(3).key() + " is truncated"));
+        assertRefused(() -> restore(backups, COPY), ErrorCode.CORRUPT, "partition 0, offsets 1 to 1");
+        assertThat(backups.status().restore()).isNull();
+        assertThat(repository().lockIds()).isEmpty();
+
+        restore(backups, COPY.skippingDamaged());
+        send(client, "copy", "e");
+        assertThat(committed(client, "copy")).containsExactly("a", "c", "e");
+    }
+
+    @Test
+    void refusesASnapshotThatItCannotReadCompletely() throws IOException {
+        send(client, "orders", "a");
+        backUp();
+        Repository repository = repository();
+        Manifest sound = newest(repository);
+
+        UnknownFieldSet newer = UnknownFieldSet.newBuilder()
+                .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+                .build();
+        rewrite(repository, sound, entries -> {
+            entries.set(1, entries.get(1).toBuilder().setUnknownFields(newer).build());
+            return entries;
+        });
+        assertRefused(() -> backups.plan(COPY), ErrorCode.NEWER_FORMAT, "Upgrade");
+
+        rewrite(repository, sound, entries -> entries.subList(0, 1));
+        assertRefused(() -> backups.plan(COPY), ErrorCode.CORRUPT, "lack partitions of topic orders");
+
+        String part = repository.snapshotKey(
+                newest(repository).shards().get(0).full().get(0).id());
+        Files.write(store.resolve(part), new byte[10]);
+        assertRefused(() -> backups.plan(COPY.skippingDamaged()), ErrorCode.CORRUPT, part);
+    }
+
+    @Test
+    void refusesARequestThatSelectsNothing() {
+        Instant first = backUp();
+
+        assertRefused(() -> backups.plan(COPY.from("../other")), ErrorCode.INVALID_REQUEST, "no repository");
+        assertRefused(
+                () -> backups.plan(COPY.at(first.minusSeconds(3_600))), ErrorCode.INVALID_REQUEST, "Its oldest one");
+        assertRefused(() -> backups.plan(Restore.topic("orders", "a b")), ErrorCode.INVALID_TOPIC_NAME, "");
+        assertRefused(backups::cancelRestore, ErrorCode.INVALID_REQUEST, "No restore is running");
+    }
+
+    @Test
+    void bringsErasedRecordsBackOnlyOnRequest() {
+        byte[] key = "customer".getBytes(UTF_8);
+        try (Producer producer = client.newProducer()) {
+            producer.send(ProducerRecord.of("orders", key, "secret".getBytes(UTF_8)))
+                    .join();
+        }
+        Restore before = COPY.at(backUp());
+        client.admin().eraseKey("orders", key, progress -> {});
+
+        assertRefused(() -> backups.plan(before), ErrorCode.INVALID_REQUEST, "--with-erased-records");
+        backUp();
+        stop();
+        start("other", Time.system());
+        Restore foreign = before.from(Repository.all(new DirectoryStore(store)).stream()
+                .map(Repository::id)
+                .filter(id -> !id.equals(backups.status().repository()))
+                .findAny()
+                .orElseThrow());
+        assertRefused(() -> backups.plan(foreign), ErrorCode.INVALID_REQUEST, "--with-erased-records");
+
+        restore(backups, foreign.withErasedRecords());
+        assertThat(committed(client, "copy")).containsExactly("secret");
+    }
+
+    private Instant backUp() {
+        return Objects.requireNonNull(backups.create().newest()).time();
+    }
+
+    private Repository repository() {
+        return new Repository(new DirectoryStore(store), backups.status().repository());
+    }
+
+    private static Manifest newest(Repository repository) {
+        return repository.manifest(
+                repository.manifests(0).reduce((earlier, later) -> later).orElseThrow());
+    }
+
+    /** Replaces a restore point by one whose only shard has other entries. */
+    private static void rewrite(Repository repository, Manifest manifest, UnaryOperator<List<SnapshotEntry>> change) {
+        Manifest.ShardSnapshot shard = manifest.shards().get(0);
+        List<SnapshotEntry> entries = new ArrayList<>();
+        SnapshotMerge.merge(
+                repository.readSnapshot(shard.full(), SnapshotEntry.parser()),
+                repository.readSnapshot(shard.differential(), SnapshotEntry.parser()),
+                entries::add);
+        ManifestId id = manifest.id();
+        AtomicLong random = new AtomicLong(repository.snapshotParts().count());
+        SnapshotWriter writer =
+                new SnapshotWriter(repository, () -> new ObjectId(id.number(), random.getAndIncrement()));
+        change.apply(entries).forEach(writer::add);
+        repository.delete(repository.manifestKey(id));
+        repository.putManifest(new Manifest(
+                id,
+                manifest.repositories(),
+                manifest.metadata(),
+                List.of(new Manifest.ShardSnapshot(shard.shard(), writer.finish(), List.of()))));
+    }
+
+    static void assertRefused(ThrowingCallable call, ErrorCode code, String message) {
+        assertThatThrownBy(call)
+                .hasMessageContaining(message)
+                .isInstanceOfSatisfying(
+                        MillraceException.class, e -> assertThat(e.code()).isEqualTo(code));
+    }
+}
