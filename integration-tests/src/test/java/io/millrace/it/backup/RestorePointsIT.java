@@ -1,0 +1,169 @@
+package io.millrace.it.backup;
+
+import static io.millrace.broker.fixture.TextRecords.committed;
+import static io.millrace.broker.fixture.TextRecords.record;
+import static io.millrace.it.backup.Acceptance.EVENTUALLY;
+import static io.millrace.it.backup.Acceptance.print;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.broker.fixture.Reassigner;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCluster;
+import io.millrace.client.Backups;
+import io.millrace.client.Consumer;
+import io.millrace.client.ConsumerRecord;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.NewTopic;
+import io.millrace.client.Producer;
+import io.millrace.client.Restore;
+import io.millrace.client.StartAt;
+import io.millrace.client.TopicPartition;
+import io.millrace.client.Transactions;
+import io.millrace.it.load.Meanwhile;
+import io.millrace.testing.FullStage;
+import io.millrace.time.Time;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Jobs copy records between the shards of three brokers while restore points are taken. Each point is restored, and must
+ * be a state that a power failure could have left. There are 2 points, or 20 at the full size of {@link Acceptance}.
+ */
+@FullStage
+@Timeout(1_800)
+class RestorePointsIT {
+    private static final List<String> TOPICS = List.of("input", "plain", "left", "right");
+    private static final List<TopicPartition> INPUT = List.of(new TopicPartition("input", 0));
+    private static final Duration POLL = Duration.ofMillis(50);
+
+    private record Points(String repository, List<Instant> times) {}
+
+    @Test
+    void noPositionIsAheadOfItsOutputAndEveryTransactionIsWhole(@TempDir Path directory) throws IOException {
+        int count = System.getProperty(Acceptance.PROPERTY) == null ? 2 : Math.max(2, Acceptance.scaled(20));
+        try (Acceptance store = Acceptance.in(directory)) {
+            String[] settings = store.settings("backup.interval=1d", "storage.shards=3");
+            Points points;
+            try (TestCluster cluster = TestCluster.of(directory.resolve("source"), 3, settings)) {
+                cluster.openStoresWith(any -> store.open());
+                cluster.startAll();
+                cluster.awaitLeadersInPlace();
+                points = backUpDuringJobs(cluster, count);
+            }
+            try (TestBroker target = TestBroker.start(
+                            directory.resolve("target"), Time.system(), any -> store.open(), settings);
+                    MillraceClient client = connect(target)) {
+                Backups backups = Acceptance.awaitBackups(client);
+                for (Instant time : points.times()) {
+                    Acceptance.restore(
+                            backups, Restore.cluster().from(points.repository()).at(time));
+                    check(client);
+                    TOPICS.forEach(client.admin()::deleteTopic);
+                }
+            }
+        }
+        print("in %d restore points no position is ahead of its output, and every transaction is whole", count);
+    }
+
+    private static Points backUpDuringJobs(TestCluster cluster, int count) {
+        List<Instant> points = new ArrayList<>();
+        try (MillraceClient client = connect(cluster.broker(1))) {
+            TOPICS.forEach(topic -> client.admin().createTopic(NewTopic.of(topic, 1)));
+            Reassigner shards = new Reassigner(cluster.broker(1));
+            assertThat(List.of(shards.shardOf("input", 0), shards.shardOf("plain", 0), shards.shardOf("left", 0)))
+                    .doesNotHaveDuplicates();
+            Backups backups = Acceptance.awaitBackups(client);
+            try (Meanwhile writer = Meanwhile.run("writer", running -> write(client, running));
+                    Meanwhile plain = Meanwhile.run("plain copier", running -> copy(client, running));
+                    Meanwhile exact =
+                            Meanwhile.run("transactional copier", running -> copyInTransactions(client, running))) {
+                EVENTUALLY
+                        .ignoreExceptions()
+                        .until(() -> position(client, "plain") > 0 && position(client, "exact") > 0);
+                while (points.size() < count) {
+                    points.add(Objects.requireNonNull(backups.create().newest()).time());
+                }
+                List.of(writer, plain, exact).forEach(Meanwhile::finish);
+            }
+            return new Points(backups.status().repository(), points);
+        }
+    }
+
+    private static void check(MillraceClient client) {
+        List<String> input = committed(client, "input");
+        assertThat(input).isEqualTo(numbers(input.size()));
+        List<String> plain = committed(client, "plain");
+        assertThat(plain).isEqualTo(numbers(plain.size()));
+        assertThat((long) plain.size()).isBetween(position(client, "plain"), (long) input.size());
+        List<String> processed = numbers(position(client, "exact"));
+        assertThat(processed).isNotEmpty().hasSizeLessThanOrEqualTo(input.size());
+        assertThat(committed(client, "left")).isEqualTo(processed);
+        assertThat(committed(client, "right")).isEqualTo(processed);
+    }
+
+    private static void write(MillraceClient client, BooleanSupplier running) {
+        try (Producer producer = client.newProducer()) {
+            for (long next = 0; running.getAsBoolean(); next++) {
+                producer.send(record("input", Long.toString(next))).join();
+            }
+        }
+    }
+
+    /** Commits each position as soon as its output is acknowledged. */
+    private static void copy(MillraceClient client, BooleanSupplier running) {
+        try (Consumer consumer = client.newConsumer();
+                Producer producer = client.newProducer()) {
+            consumer.claim("plain", INPUT, StartAt.start());
+            while (running.getAsBoolean()) {
+                consumer.poll(POLL).stream()
+                        .map(one -> producer.send(record("plain", text(one))))
+                        .toList()
+                        .forEach(sent -> sent.join());
+                consumer.commit();
+            }
+        }
+    }
+
+    private static void copyInTransactions(MillraceClient client, BooleanSupplier running) {
+        Transactions transactions = client.transactions("exact");
+        try (Consumer consumer = client.newConsumer()) {
+            consumer.claim("exact", INPUT, StartAt.start());
+            while (running.getAsBoolean()) {
+                transactions.run(consumer, POLL, (transaction, records) -> {
+                    for (ConsumerRecord one : records) {
+                        transaction.send(record("left", text(one)));
+                        transaction.send(record("right", text(one)));
+                    }
+                });
+            }
+        }
+    }
+
+    private static long position(MillraceClient client, String group) {
+        return client.admin().positions(group, "input").get(0).position();
+    }
+
+    private static List<String> numbers(long end) {
+        return LongStream.range(0, end).mapToObj(Long::toString).toList();
+    }
+
+    private static String text(ConsumerRecord record) {
+        return new String(Objects.requireNonNull(record.value()), UTF_8);
+    }
+
+    private static MillraceClient connect(TestBroker broker) {
+        return Millrace.connect("127.0.0.1:" + broker.broker.grpcPort());
+    }
+}

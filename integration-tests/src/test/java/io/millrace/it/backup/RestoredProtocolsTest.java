@@ -1,0 +1,178 @@
+package io.millrace.it.backup;
+
+import static io.millrace.it.backup.Acceptance.EVENTUALLY;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.rabbitmq.client.Channel;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
+import com.rabbitmq.client.GetResponse;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.NewTopic;
+import io.millrace.client.Restore;
+import io.millrace.testing.FullStage;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Kafka and AMQP clients continue in a restored cluster. */
+@FullStage
+@Timeout(300)
+class RestoredProtocolsTest {
+    private static final String TOPIC = "orders";
+    private static final Duration POLL = Duration.ofMillis(100);
+
+    @Test
+    void groupsTransactionsAndQueuesContinue(@TempDir Path directory) throws Exception {
+        String[] settings = new Acceptance(Files.createDirectory(directory.resolve("store")), null)
+                .settings("backup.interval=1d", "kafka.port=0", "amqp.port=0");
+        try (TestBroker broker = TestBroker.start(directory.resolve("lost"), settings);
+                MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort());
+                KafkaProducer<String, String> producer = producer(broker);
+                Connection amqp = amqp(broker)) {
+            client.admin().createTopic(NewTopic.of(TOPIC, 1));
+            startShareGroupAtTheBeginning(broker);
+            producer.initTransactions();
+            commit(producer, "consumed");
+            assertEachGroupReads(broker, "consumed");
+            commit(producer, "waiting");
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>(TOPIC, "open")).get();
+            Channel channel = amqp.createChannel();
+            channel.exchangeDeclare("events", "direct", true);
+            channel.queueDeclare("mail", true, false, false, Map.of());
+            channel.queueBind("mail", "events", "key");
+            publish(channel, "acked");
+            publish(channel, "ready");
+            assertThat(get(channel)).isEqualTo("acked");
+            EVENTUALLY.until(
+                    () -> client.queues().describe("mail").partitions().get(0).acked() == 1);
+            Acceptance.awaitBackups(client).create();
+        }
+
+        try (TestBroker broker = TestBroker.start(directory.resolve("new"), settings);
+                MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort());
+                KafkaProducer<String, String> producer = producer(broker);
+                Connection amqp = amqp(broker)) {
+            Acceptance.restore(Acceptance.awaitBackups(client), Restore.cluster());
+
+            producer.initTransactions();
+            commit(producer, "new");
+            assertEachGroupReads(broker, "waiting", "new");
+            Channel channel = amqp.createChannel();
+            publish(channel, "new");
+            assertThat(List.of(get(channel), get(channel))).containsExactly("ready", "new");
+        }
+    }
+
+    private static void assertEachGroupReads(TestBroker broker, String... values) {
+        for (String protocol : List.of("classic", "consumer")) {
+            Map<String, Object> config = kafka(broker);
+            config.putAll(Map.of(
+                    "group.id",
+                    protocol,
+                    "group.protocol",
+                    protocol,
+                    "auto.offset.reset",
+                    "earliest",
+                    "isolation.level",
+                    "read_committed"));
+            try (KafkaConsumer<String, String> consumer =
+                    new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+                consumer.subscribe(List.of(TOPIC));
+                assertThat(read(() -> consumer.poll(POLL), values.length))
+                        .as(protocol)
+                        .containsExactly(values);
+                consumer.commitSync();
+            }
+        }
+        Map<String, Object> config = kafka(broker);
+        config.put("group.id", "share");
+        try (KafkaShareConsumer<String, String> consumer =
+                new KafkaShareConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(List.of(TOPIC));
+            assertThat(read(() -> consumer.poll(POLL), values.length))
+                    .as("share")
+                    .containsExactly(values);
+            consumer.commitSync();
+        }
+    }
+
+    private static List<String> read(Supplier<ConsumerRecords<String, String>> poll, int count) {
+        List<String> values = new ArrayList<>();
+        EVENTUALLY.atMost(Duration.ofSeconds(90)).until(() -> {
+            poll.get().forEach(one -> values.add(one.value()));
+            return values.size() >= count;
+        });
+        return values;
+    }
+
+    private static void startShareGroupAtTheBeginning(TestBroker broker) throws Exception {
+        AlterConfigOp earliest =
+                new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET);
+        try (Admin admin = Admin.create(kafka(broker))) {
+            admin.incrementalAlterConfigs(
+                            Map.of(new ConfigResource(ConfigResource.Type.GROUP, "share"), List.of(earliest)))
+                    .all()
+                    .get();
+        }
+    }
+
+    private static void commit(KafkaProducer<String, String> producer, String value) throws Exception {
+        producer.beginTransaction();
+        producer.send(new ProducerRecord<>(TOPIC, value)).get();
+        producer.commitTransaction();
+    }
+
+    private static KafkaProducer<String, String> producer(TestBroker broker) {
+        Map<String, Object> config = kafka(broker);
+        config.put("transactional.id", "writer");
+        return new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+    }
+
+    private static Map<String, Object> kafka(TestBroker broker) {
+        return new HashMap<>(Map.of("bootstrap.servers", "127.0.0.1:" + broker.port("kafka")));
+    }
+
+    private static Connection amqp(TestBroker broker) throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setHost("127.0.0.1");
+        factory.setPort(broker.port("amqp"));
+        return factory.newConnection();
+    }
+
+    private static void publish(Channel channel, String value) throws Exception {
+        channel.confirmSelect();
+        channel.basicPublish("events", "key", null, value.getBytes(UTF_8));
+        channel.waitForConfirmsOrDie(60_000);
+    }
+
+    private static String get(Channel channel) {
+        GetResponse message =
+                EVENTUALLY.atMost(Duration.ofSeconds(90)).until(() -> channel.basicGet("mail", true), Objects::nonNull);
+        return new String(message.getBody(), UTF_8);
+    }
+}
