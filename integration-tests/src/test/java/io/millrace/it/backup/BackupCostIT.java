@@ -1,0 +1,172 @@
+package io.millrace.it.backup;
+
+import static io.millrace.it.backup.Acceptance.EVENTUALLY;
+import static io.millrace.it.backup.Acceptance.VALUE_BYTES;
+import static io.millrace.it.backup.Acceptance.print;
+import static io.millrace.it.backup.Acceptance.scaled;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.millrace.client.Backups;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.NewTopic;
+import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.it.cluster.ForkedCluster;
+import io.millrace.it.cluster.MetricsPage;
+import io.millrace.it.cluster.ProcessCost;
+import io.millrace.it.load.Workload;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What backups cost in CPU time, write delay and requests. See {@link Acceptance}. */
+@EnabledIfSystemProperty(named = Acceptance.PROPERTY, matches = "[0-9]+")
+@Timeout(3_600)
+class BackupCostIT {
+    private static final int TOPIC_PARTITIONS = 1_000;
+
+    @Test
+    void writesCostLittleMoreCpuAndHardlyWait(@TempDir Path directory) throws IOException {
+        double without;
+        try (ForkedCluster cluster = ForkedCluster.start(directory.resolve("without"), 3);
+                Workload load = load(cluster)) {
+            without = cpuSecondsPerGigabyte(cluster, load);
+        }
+        try (Acceptance store = Acceptance.in(directory);
+                ForkedCluster cluster = ForkedCluster.start(
+                        directory.resolve("with"), 3, store.options("backup.interval=" + scaled(10) + "s"));
+                Workload load = load(cluster)) {
+            double with = cpuSecondsPerGigabyte(cluster, load);
+            print(
+                    "CPU for each GB: %.1f s without backups, %.1f s with them (%.2f times)",
+                    without, with, with / without);
+            double healthy = writeDelayMillis(cluster, cluster.ids(), load);
+            cluster.stop(3);
+            load.awaitProgress(Duration.ofMinutes(1));
+            double degraded = writeDelayMillis(cluster, List.of(1, 2), load);
+            print("median write delay of a snapshot: %.1f ms, and %.1f ms with a stopped broker", healthy, degraded);
+            if (Acceptance.isFullSize()) {
+                assertThat(with / without).isLessThanOrEqualTo(1.25);
+                assertThat(List.of(healthy, degraded)).allMatch(millis -> millis < 10);
+            }
+        }
+    }
+
+    /** Starts 20 MB/s, and waits until the brokers are warm. */
+    private static Workload load(ForkedCluster cluster) {
+        cluster.awaitHealthy();
+        cluster.createTopic(NewTopic.of("load", 6).replicatedBy(3));
+        Workload load = new Workload(
+                cluster.bootstrap(), "load", new Workload.Size(1, 0, 6, 60, scaled(2_000), VALUE_BYTES, 0));
+        load.start();
+        load.runFor(Duration.ofSeconds(scaled(40)));
+        return load;
+    }
+
+    private static double cpuSecondsPerGigabyte(ForkedCluster cluster, Workload load) {
+        double cpu = cpuSeconds(cluster);
+        long records = load.history().acknowledged();
+        load.runFor(Duration.ofSeconds(scaled(60)));
+        return (cpuSeconds(cluster) - cpu) / ((load.history().acknowledged() - records) * (VALUE_BYTES / 1e9));
+    }
+
+    private static double cpuSeconds(ForkedCluster cluster) {
+        return cluster.ids().stream()
+                .map(id -> ProcessHandle.of(cluster.pid(id)).orElseThrow())
+                .mapToDouble(process ->
+                        process.info().totalCpuDuration().orElseThrow().toMillis() / 1e3)
+                .sum();
+    }
+
+    /** Returns the median, over nine backups, of the mean delay of the shards. */
+    private static double writeDelayMillis(ForkedCluster cluster, List<Integer> brokers, Workload load) {
+        ToDoubleFunction<String> total = part -> brokers.stream()
+                .mapToDouble(id -> cluster.metrics(id).sum("millrace_backup_write_delay_seconds_" + part))
+                .sum();
+        return IntStream.range(0, 9)
+                .mapToDouble(round -> {
+                    load.runFor(Duration.ofMillis(200));
+                    double seconds = total.applyAsDouble("sum");
+                    double count = total.applyAsDouble("count");
+                    EVENTUALLY.ignoreExceptions().untilAsserted(cluster.admin().backups()::create);
+                    return 1_000 * (total.applyAsDouble("sum") - seconds) / (total.applyAsDouble("count") - count);
+                })
+                .sorted()
+                .toArray()[4];
+    }
+
+    @Test
+    void requestsDoNotGrowWithPartitions(@TempDir Path directory) throws IOException {
+        int topics = scaled(100);
+        try (Acceptance store = Acceptance.in(directory);
+                ForkedBroker broker = ForkedBroker.in(directory.resolve("broker"))
+                        .heap("1g")
+                        .with(store.options("backup.interval=1d", "storage.shards=3"))
+                        .start();
+                MillraceClient client = Millrace.connect(broker.bootstrap())) {
+            Backups backups = Acceptance.awaitBackups(client);
+            IntStream.range(0, topics).forEach(i -> client.admin().createTopic(NewTopic.of("t" + i, TOPIC_PARTITIONS)));
+            // Each round represents one minute. The blocks of sixteen rounds are merged.
+            int rounds = Math.max(3, scaled(20));
+            double slowest = 0;
+            double before = puts(broker);
+            for (int round = 0; round < rounds; round++) {
+                IntStream.range(0, topics)
+                        .forEach(i -> Acceptance.fill(client, "t" + i, TOPIC_PARTITIONS, TOPIC_PARTITIONS, 100));
+                long start = System.nanoTime();
+                backups.create();
+                slowest = Math.max(slowest, Acceptance.secondsSince(start));
+            }
+            double puts = (puts(broker) - before) / rounds;
+            print(
+                    "%,d partitions: %.1f PUTs for each backup, the slowest in %.1f s, live heap %,d MiB",
+                    topics * TOPIC_PARTITIONS,
+                    puts,
+                    slowest,
+                    ProcessCost.liveHeapBytes(broker.process().pid()) >> 20);
+            assertThat(puts).isPositive().isLessThanOrEqualTo(15);
+            assertThat(slowest < 20 || !Acceptance.isFullSize())
+                    .as("%.1f s", slowest)
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void anIdleClusterWritesNothing(@TempDir Path directory) throws IOException {
+        try (Acceptance store = Acceptance.in(directory);
+                ForkedBroker broker = ForkedBroker.in(directory.resolve("broker"))
+                        .with(store.options("backup.interval=200ms"))
+                        .start();
+                MillraceClient client = Millrace.connect(broker.bootstrap())) {
+            client.admin().createTopic(NewTopic.of("idle", 10));
+            Acceptance.fill(client, "idle", 10, 10, 100);
+            Acceptance.awaitBackups(client).create();
+            double[] last = {0};
+            await().atMost(Duration.ofMinutes(1)).during(Duration.ofSeconds(5)).until(() -> {
+                double before = last[0];
+                last[0] = puts(broker);
+                return last[0] == before && before > 0;
+            });
+            print("idle: no PUT in 25 intervals");
+        }
+    }
+
+    private static double puts(ForkedBroker broker) {
+        return MetricsPage.of("127.0.0.1", broker.httpPort())
+                .values("millrace_object_store_requests_total")
+                .entrySet()
+                .stream()
+                .filter(one -> one.getKey().contains("\"put\""))
+                .mapToDouble(Map.Entry::getValue)
+                .sum();
+    }
+}
