@@ -79,11 +79,13 @@ if point 6 "Restores"; then
   for store in "${STORES[@]}"; do
     tests $IT LostClusterIT "$(s3 "$store")"
     verdict $? "$store: one new broker replaces three lost ones within 60 s"
-    tests $IT RestorePointsIT -Pfull "$(s3 "$store")"
+    tests $IT RestorePointsIT "$(s3 "$store")"
     verdict $? "$store: restore points are consistent"
   done
   tests $SERVER RestoreClusterTest && tests $SERVER RestoreTopicTest
   verdict $? "users, rules and queues are equal, and a topic that is older than its retention keeps its records"
+  tests $SERVER InterruptedRestoreTest -Pfull
+  verdict $? "a restore outlasts an outage, a restart and the loss of its coordinator"
   tests $IT BackupDrillTest
   verdict $? "the drill of the manual works"
 fi

@@ -7,6 +7,7 @@ import static io.millrace.it.backup.Acceptance.print;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
@@ -22,7 +23,6 @@ import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import io.millrace.client.Transactions;
 import io.millrace.it.load.Meanwhile;
-import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,9 +39,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Jobs copy records between the shards of three brokers while restore points are taken. Each point is restored, and must
- * be a state that a power failure could have left. There are 2 points, or 20 at the full size of {@link Acceptance}.
+ * be a state that a power failure could have left. See {@link Acceptance}.
  */
-@FullStage
+@EnabledIfSystemProperty(named = Acceptance.PROPERTY, matches = "[0-9]+")
 @Timeout(1_800)
 class RestorePointsIT {
     private static final List<String> TOPICS = List.of("input", "plain", "left", "right");
@@ -52,7 +52,7 @@ class RestorePointsIT {
 
     @Test
     void noPositionIsAheadOfItsOutputAndEveryTransactionIsWhole(@TempDir Path directory) throws IOException {
-        int count = System.getProperty(Acceptance.PROPERTY) == null ? 2 : Math.max(2, Acceptance.scaled(20));
+        int count = Math.max(2, Acceptance.scaled(20));
         try (Acceptance store = Acceptance.in(directory)) {
             String[] settings = store.settings("backup.interval=1d", "storage.shards=3");
             Points points;

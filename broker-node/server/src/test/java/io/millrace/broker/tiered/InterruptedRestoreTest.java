@@ -8,6 +8,7 @@ import static io.millrace.broker.tiered.RestoreClusterTest.restore;
 import static io.millrace.broker.tiered.RestoreTopicTest.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.image.Topic;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restores that meet outages, restarts, cancellations and garbage collection. */
+@FullStage
 @Timeout(300)
 class InterruptedRestoreTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
@@ -96,7 +98,7 @@ class InterruptedRestoreTest {
     }
 
     @Test
-    @FullStage
+    @EnabledIfSystemProperty(named = "millrace.backup", matches = "[0-9]+")
     void theNextLeaderOfTheMetadataContinues() {
         try (TestCluster cluster = TestCluster.of(directory.resolve("target"), 3, settings("storage.shards=3"))) {
             cluster.openStoresWith(any -> store);
