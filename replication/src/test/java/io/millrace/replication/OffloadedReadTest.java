@@ -11,6 +11,7 @@ import io.millrace.error.FaultException;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.record.LogRecord;
+import io.millrace.replication.clean.Compaction;
 import io.millrace.replication.clean.Erasure;
 import io.millrace.replication.clean.Erasure.Target;
 import io.millrace.replication.extent.BlockPendingException;
@@ -211,6 +212,25 @@ final class OffloadedReadTest {
                 .extracting(LogRecord::offset)
                 .hasSize(14)
                 .doesNotContain(7L);
+    }
+
+    @Test
+    void aCompactionRemovesSupersededRecordsFromBlocks() {
+        shard.blocks().evict(List.of(upload(P0), upload(P0)));
+        BatchBuilder builder = new BatchBuilder(256);
+        builder.append(2000, "k2".getBytes(StandardCharsets.UTF_8), new byte[1]);
+        rig.appended(P0, builder.build(Compression.NONE));
+
+        new Compaction(shard.batches(), P0, new Compaction.Rules(0, 0, 0, true), 1000, Pace.UNBOUNDED)
+                .run(shard.time().nowMillis());
+
+        assertThat(rig.records(P0, 0, 1 << 20))
+                .extracting(LogRecord::offset)
+                .hasSize(10)
+                .doesNotContain(2L);
+        assertThat(shard.tiers().all(stored(P0).handle()))
+                .extracting(ExtentRow::baseOffset)
+                .containsExactly(5L);
     }
 
     @Test

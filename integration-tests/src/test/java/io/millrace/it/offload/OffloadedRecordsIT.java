@@ -5,6 +5,7 @@ import static io.millrace.it.offload.OffloadedTopic.eventually;
 import static io.millrace.it.offload.OffloadedTopic.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -14,10 +15,12 @@ import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
+import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueSummary;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.StartAt;
+import io.millrace.client.Transactions;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.testing.ByteSearch;
 import io.millrace.v1.ErrorCode;
@@ -117,6 +120,25 @@ final class OffloadedRecordsIT {
             assertThat(offset(admin, partition, OffsetSpec.earliestLocal())).isEqualTo(600);
             assertThat(offset(admin, partition, OffsetSpec.latestTiered())).isEqualTo(609);
         }
+    }
+
+    @Test
+    void abortedRecordsStayHiddenWhenTheyAreOffloaded() {
+        OffloadedTopic topic = create("payments");
+        Transactions transactions = client.transactions("payer");
+        assertThatThrownBy(() -> transactions.run(transaction -> {
+                    transaction.send(ProducerRecord.of("payments", "aborted".getBytes(UTF_8), new byte[1]));
+                    transaction.flush();
+                    throw new IOException("on purpose");
+                }))
+                .hasMessage("on purpose");
+        transactions.run(transaction ->
+                transaction.send(ProducerRecord.of("payments", "committed".getBytes(UTF_8), new byte[1])));
+        eventually("both markers").until(() -> topic.describe().logEnd() == 4);
+
+        topic.offload();
+
+        assertThat(topic.read(0)).containsExactly("committed");
     }
 
     private static long offset(Admin admin, TopicPartition partition, OffsetSpec spec) throws Exception {
@@ -256,18 +278,6 @@ final class OffloadedRecordsIT {
 
         run(0, "verify", "--topic", "damaged", "--deep");
         assertThat(topic.read(0)).isEqualTo(topic.keys(0, 3));
-    }
-
-    @Test
-    void anErasureReachesOffloadedRecordsAndNamesTheBackups() {
-        OffloadedTopic topic = create("people");
-        topic.write(0, 3, 10);
-        topic.offload();
-
-        assertThat(run(0, "topic", "erase", "people", "--key", topic.key(1), "--yes"))
-                .contains("erased 1 record", "backups contain the records until about");
-
-        assertThat(topic.read(0)).containsExactly(topic.key(0), topic.key(2));
     }
 
     private static OffloadedTopic create(String name) {

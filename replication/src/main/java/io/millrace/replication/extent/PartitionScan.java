@@ -87,7 +87,7 @@ final class PartitionScan {
                 return false;
             }
             rows.add(row);
-            size[0] += row.length();
+            size[0] += row.isOffloaded() ? 0 : row.length();
             return rows.size() < ROWS_AT_ONCE && size[0] < BYTES_AT_ONCE;
         });
         return rows;

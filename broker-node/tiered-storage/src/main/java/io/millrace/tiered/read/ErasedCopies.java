@@ -18,6 +18,9 @@ import java.util.List;
  * @param retention of restore points
  */
 public record ErasedCopies(Repositories repositories, Duration retention, InstantSource clock) {
+    /** Three cleanups select the packs, confirm that they were replaced, and delete them. */
+    private static final Duration MAX_CLEANUPS = Duration.ofHours(3);
+
     public Copies describe() {
         ClusterImage image = repositories.image().get();
         BackupState state = image.backups();
@@ -38,6 +41,7 @@ public record ErasedCopies(Repositories repositories, Duration retention, Instan
         } catch (ObjectStoreException e) {
             keptBy.add("the object store, which cannot be read: " + e.getMessage());
         }
-        return new Copies(clock.millis() + retention.toMillis(), keptBy);
+        long cleanups = Math.min(MAX_CLEANUPS.toMillis(), retention.toMillis() / 2 * 3);
+        return new Copies(clock.millis() + retention.toMillis() + cleanups, keptBy);
     }
 }

@@ -125,9 +125,10 @@ const settingsView = (topic) => html`
 function topicFigures(topic, metrics) {
   const total = (/** @type {'records' | 'bytes'} */ field) =>
     topic.partitionCount > MAX_SUMMED ? metrics.last(`topic.${field}`, topic.name) : sum(topic.partitions, (partition) => partition[field]);
+  const offloaded = topic.partitionCount > MAX_SUMMED ? 0 : sum(topic.partitions, (partition) => partition.offloadedBytes);
   return figures([
     ['Records', count(total('records'))],
-    ['Size', bytes(total('bytes'))],
+    ['Size', offloaded > 0 ? `${bytes(total('bytes'))} (${bytes(offloaded)} offloaded)` : bytes(total('bytes'))],
     ['Records in', rate(metrics.last(APPEND_RATE, topic.name))],
     ['Partitions', count(topic.partitionCount)],
     ['Retention', retention(topic)],
