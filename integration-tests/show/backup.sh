@@ -62,6 +62,8 @@ if point 2 "Offloaded records"; then
     tests $IT OffloadIT "$(s3 "$store")"
     verdict $? "$store: they leave the disk, and all protocols read them"
   done
+  tests $IT OffloadedClusterIT
+  verdict $? "a follower's full disk offloads records, and a new leader reads them"
 fi
 if point 3 "Writes at 20 MB/s"; then
   tests $IT 'BackupCostIT#writesCost*'

@@ -10,16 +10,16 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.it.cluster.CliTool;
-import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-@FullStage
+@EnabledIfSystemProperty(named = "millrace.backup", matches = "[0-9]+")
 @Timeout(600)
 final class OffloadedClusterIT {
     @Test
