@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  */
 record Acceptance(Path root, @Nullable S3Server server) implements AutoCloseable {
     static final String PROPERTY = "millrace.backup";
-    static final ConditionFactory EVENTUALLY =
-            await().atMost(Duration.ofMinutes(20)).pollInSameThread().pollInterval(Duration.ofMillis(50));
+    static final ConditionFactory EVENTUALLY = await().atMost(Duration.ofSeconds(Math.max(60, scaled(1_200))))
+            .pollInSameThread()
+            .pollInterval(Duration.ofMillis(50));
     static final int VALUE_BYTES = 10_000;
     private static final String PREFIX = "acceptance";
 

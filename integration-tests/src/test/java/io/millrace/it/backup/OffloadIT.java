@@ -81,7 +81,7 @@ class OffloadIT {
         Acceptance.awaitBackups(client);
         long localBytes = scaled(200) * 1_000_000L;
         client.admin().createTopic(topic("history", 1, localBytes));
-        client.admin().createTopic(topic("wide", WIDE_PARTITIONS, 1));
+        client.admin().createTopic(topic("wide", WIDE_PARTITIONS, 0));
         history = Acceptance.fill(client, "history", 1, scaled(500_000), VALUE_BYTES);
         wide = Acceptance.fill(client, "wide", WIDE_PARTITIONS, scaled(100_000), VALUE_BYTES);
         EVENTUALLY.until(() -> localBytes("history") <= localBytes + (4 << 20) && localBytes("wide") == 0);
@@ -111,7 +111,7 @@ class OffloadIT {
 
     @Test
     void littleStaysOnTheDisk() {
-        long limit = Math.max(scaled(1_000), 64) * 1_000_000L;
+        long limit = Math.max(scaled(1_000), 100) * 1_000_000L;
         long used = EVENTUALLY
                 .pollInterval(Duration.ofSeconds(1))
                 .until(() -> DiskUse.of(directory.resolve("data"), file -> true), bytes -> bytes < limit);

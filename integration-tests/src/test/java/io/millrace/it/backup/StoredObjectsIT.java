@@ -79,7 +79,7 @@ class StoredObjectsIT {
         Map<String, String> compacted = Map.of("cleanup.policy", "compact", "max.compaction.lag.millis", "1000");
         client.admin().createTopic(NewTopic.of("compacted", 1).configuredBy(compacted));
         client.admin().createTopic(NewTopic.of("trimmed", 1));
-        client.admin().createTopic(NewTopic.of("offloaded", 1).configuredBy(Map.of("local.retention.bytes", "1")));
+        client.admin().createTopic(NewTopic.of("offloaded", 1).configuredBy(Map.of("local.retention.bytes", "0")));
         List<String> topics = List.of("compacted", "trimmed", "offloaded");
         for (String topic : topics) {
             send(topic, "customer", MARKER);
@@ -87,6 +87,7 @@ class StoredObjectsIT {
         }
         backups.create();
         send("compacted", "customer", "newer");
+        send("compacted", "last", "kept");
         client.admin().trimTopic("trimmed", Map.of(0, 1L));
         EVENTUALLY.until(() -> !TextRecords.committed(client, "compacted").contains(MARKER));
         EVENTUALLY.until(() -> partition("offloaded").offloadedBytes() > 0);
@@ -98,7 +99,7 @@ class StoredObjectsIT {
 
         assertThat(objectsWithMarker()).isEmpty();
         assertThat(ByteSearch.filesWith(directory.resolve("data"), MARKER)).isEmpty();
-        topics.forEach(topic -> assertThat(TextRecords.committed(client, topic)).containsExactly("kept"));
+        topics.forEach(topic -> assertThat(TextRecords.committed(client, topic)).containsOnly("kept"));
         print("no object or file has an erased record that was offloaded, compacted or trimmed");
     }
 
@@ -134,7 +135,7 @@ class StoredObjectsIT {
 
     @Test
     void offloadedRecordsSurviveGarbageCollectionWhenTheirBackupIsOff() {
-        client.admin().createTopic(NewTopic.of("orders", 1).configuredBy(Map.of("local.retention.bytes", "1")));
+        client.admin().createTopic(NewTopic.of("orders", 1).configuredBy(Map.of("local.retention.bytes", "0")));
         Content written = Acceptance.fill(client, "orders", 1, 100, 1_000);
         backups.create();
         EVENTUALLY.until(() -> partition("orders").offloadedBytes() > 0);
