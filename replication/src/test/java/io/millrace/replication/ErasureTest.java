@@ -12,16 +12,20 @@ import io.millrace.replication.clean.Erasure;
 import io.millrace.replication.clean.Erasure.Step;
 import io.millrace.replication.clean.Erasure.Target;
 import io.millrace.replication.local.LocalReplicatedLog;
+import io.millrace.replication.shard.StoredBatches;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.clean.Pace;
+import io.millrace.storage.index.ExtentRow;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.ManualTime;
 import io.millrace.time.Time;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -71,6 +75,73 @@ class ErasureTest {
         }
     }
 
+    @Test
+    void aReplacementLeavesNoExtentBelowTheLogStart(@TempDir Path directory) {
+        try (DiskReplica replica = new DiskReplica(directory, "p1", Time.of(time, time), time)) {
+            start(replica);
+            appendAsOneExtent(replica, SECRET, "second");
+            execute(replica, new ShardCommand.TrimPartition(P0, 1));
+
+            Step step = Erasure.step(replica.shard.batches(), P0, Target.offset(1), 1, 2, Pace.UNBOUNDED);
+            assertThat(step.records()).isOne();
+            assertThat(replica.shard.batches().look(P0).partition().bytes()).isZero();
+        }
+    }
+
+    @Test
+    void anErasureDeletesAnExtentBelowTheLogStart(@TempDir Path directory) {
+        try (DiskReplica replica = new DiskReplica(directory, "p1", Time.of(time, time), time)) {
+            start(replica);
+            appendAsOneExtent(replica, SECRET, "second");
+            StoredBatches stored = replica.shard.batches();
+            StoredBatches overtaken = new StoredBatches(
+                    stored.shard(),
+                    stored.index(),
+                    stored.source(),
+                    stored.offloaded(),
+                    stored.extents(),
+                    stored.serving(),
+                    stored.repairing(),
+                    (command, batches, timeout) -> {
+                        execute(replica, new ShardCommand.TrimPartition(P0, 1));
+                        return stored.proposer().propose(command, batches, timeout);
+                    });
+            assertThat(Erasure.step(overtaken, P0, Target.offset(1), 1, 2, Pace.UNBOUNDED)
+                            .records())
+                    .isOne();
+            assertThat(stored.look(P0).partition().bytes()).isPositive();
+
+            Target secret = Target.key(SECRET.getBytes(StandardCharsets.UTF_8));
+            assertThat(Erasure.step(stored, P0, secret, 0, 2, Pace.UNBOUNDED).records())
+                    .isZero();
+            assertThat(Erasure.finish(replica.shard, P0, secret)).isTrue();
+            assertThat(stored.look(P0).partition().bytes()).isZero();
+            order(replica);
+            assertThat(ByteSearch.filesWith(directory, SECRET)).isEmpty();
+        }
+    }
+
+    /** Appends a batch for each key, and joins their extents. */
+    private void appendAsOneExtent(DiskReplica replica, String... keys) {
+        StoredBatches stored = replica.shard.batches();
+        List<ExtentRow> extents = new ArrayList<>();
+        ByteBuffer joined = ByteBuffer.allocate(1024);
+        for (int i = 0; i < keys.length; i++) {
+            ShardRig.get(replica.shard.append(
+                    P0,
+                    TestBatches.keyed(keys[i], keys[i]),
+                    time.getAsLong() + Duration.ofSeconds(30).toNanos()));
+            StoredBatches.Stored extent = Objects.requireNonNull(stored.next(P0, i, i + 1L));
+            extents.add(extent.row());
+            joined.put(extent.batches());
+        }
+        assertThat(stored.replace(
+                        P0,
+                        extents,
+                        new StoredBatches.Remainder(0, keys.length - 1L, keys.length, keys.length, joined.flip())))
+                .isTrue();
+    }
+
     /** Orders it, writes on, and does what a broker does now and then, until the replica says that it is done. */
     private void order(DiskReplica replica) {
         CommandResult ordered = execute(replica, new ShardCommand.OrderErasure());
@@ -116,7 +187,7 @@ class ErasureTest {
     }
 
     private static List<LogRecord> records(DiskReplica replica) {
-        List<LogRecord> all = new java.util.ArrayList<>();
+        List<LogRecord> all = new ArrayList<>();
         long offset = 0;
         while (true) {
             ReadBatches read = replica.shard.read(P0, offset, 100_000);

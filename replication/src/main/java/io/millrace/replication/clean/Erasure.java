@@ -55,13 +55,17 @@ public final class Erasure {
     public record Step(long next, long records, long bytes) {}
 
     /**
-     * Ends the erasure in a partition. The first block in the object store may contain records that were trimmed, and
-     * that the steps have therefore not read.
+     * Ends the erasure in a partition. Extents below the log start and the first block in the object store may contain
+     * records that were trimmed, and that the steps have therefore not read.
      *
-     * @return false: the block changed meanwhile, and the call must be repeated
+     * @return false: they changed meanwhile, and the call must be repeated
      * @throws io.millrace.error.FaultException as {@link #step}
      */
     public static boolean finish(Shard shard, PartitionId partition, Target target) {
+        return finishBlock(shard, partition, target) && shard.batches().deleteTrimmed(partition);
+    }
+
+    private static boolean finishBlock(Shard shard, PartitionId partition, Target target) {
         ExtentRow block = shard.tiers().partlyTrimmed(partition).orElse(null);
         if (block == null) {
             return true;

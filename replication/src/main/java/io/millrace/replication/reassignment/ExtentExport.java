@@ -50,7 +50,7 @@ final class ExtentExport {
     /** Where the current pass ends, however fast clients append; -1: it has not reached the partition. */
     private long passEnd = -1;
 
-    // A replacement can leave an extent below the log start. It cannot be read, and is not copied.
+    // A replacement that a trim overtakes leaves an extent below the log start. It cannot be read, and is not copied.
     private long skippedRecords;
     private long skippedBytes;
 

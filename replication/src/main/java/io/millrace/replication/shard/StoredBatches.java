@@ -20,6 +20,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.MarkCompacted;
 import io.millrace.replication.state.ShardCommand.ReplaceBatches;
+import io.millrace.replication.state.expiry.Expiry;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.EpochRow;
@@ -32,6 +33,7 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -61,12 +63,12 @@ public record StoredBatches(
     private static final Duration BLOCK_WAIT = Duration.ofSeconds(15);
 
     /** Proposes a command with the batches that belong to it. */
-    interface Proposer {
+    public interface Proposer {
         CompletableFuture<CommandResult> propose(ShardCommand<?> command, ByteBuffer batches, Duration timeout);
     }
 
     /** Calls a read, and repeats it once if it found damage that could be repaired. */
-    interface Repairing {
+    public interface Repairing {
         <T> T call(PartitionId partition, Supplier<T> read);
     }
 
@@ -179,15 +181,20 @@ public record StoredBatches(
     }
 
     /**
-     * Replaces adjacent extents, or deletes them.
+     * Replaces adjacent extents, or deletes them. A remainder that ends below the log start is not stored, because no
+     * trim would delete it.
      *
      * @param replaced all extents of their partition from the first to the last, as they were read
      * @return false: the extents had changed since, and nothing was done
      */
-    public boolean replace(PartitionId id, List<ExtentRow> replaced, @Nullable Remainder by) {
+    public boolean replace(PartitionId id, List<ExtentRow> replaced, @Nullable Remainder remainder) {
         ExtentRow first = replaced.get(0);
         long last = replaced.get(replaced.size() - 1).lastOffset();
         long seen = ExtentRows.digest(replaced);
+        Remainder by = remainder == null
+                        || remainder.lastOffset() < look(id).partition().logStart()
+                ? null
+                : remainder;
         ReplaceBatches command = by == null
                 ? ReplaceBatches.byNothing(first.partition(), first.baseOffset(), last, seen)
                 : new ReplaceBatches(
@@ -202,6 +209,27 @@ public record StoredBatches(
                         by.records());
         return execute(id, command, by == null ? ByteBuffer.allocate(0) : by.batches())
                 .replaced();
+    }
+
+    /**
+     * Deletes the extents that end below the log start. A replacement leaves one if a trim overtakes it, or if an earlier
+     * release proposed it.
+     *
+     * @return false: some may be left, and the call must be repeated
+     */
+    public boolean deleteTrimmed(PartitionId id) {
+        List<ExtentRow> trimmed = viewing(id, (view, partition) -> {
+            List<ExtentRow> found = new ArrayList<>();
+            ExtentRows.scan(
+                    view,
+                    partition.handle(),
+                    0,
+                    row -> row.lastOffset() < partition.logStart()
+                            && found.add(row)
+                            && found.size() < Expiry.EXTENTS_AT_ONCE);
+            return found;
+        });
+        return trimmed.isEmpty() || (replace(id, trimmed, null) && trimmed.size() < Expiry.EXTENTS_AT_ONCE);
     }
 
     /**
