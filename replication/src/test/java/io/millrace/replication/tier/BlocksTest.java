@@ -12,6 +12,7 @@ import io.millrace.replication.shard.ShardSnapshot;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.ShardCommand.CreatePartitions;
 import io.millrace.replication.state.ShardCommand.DropPartitions;
 import io.millrace.replication.state.ShardCommand.NewPartition;
@@ -21,12 +22,14 @@ import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.codec.HeaderCodec;
 import io.millrace.replication.state.command.CommandTypes;
+import io.millrace.replication.state.expiry.Expiry;
 import io.millrace.replication.state.row.BlockRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.RowBytes;
 import io.millrace.replication.state.row.TiersRow;
 import io.millrace.replication.state.tier.BlockPlan;
 import io.millrace.replication.state.tier.BlockPlans;
+import io.millrace.replication.state.tier.Evictions;
 import io.millrace.replication.state.tier.TieringCommand;
 import io.millrace.replication.state.tier.TieringCommand.BlocksChanged;
 import io.millrace.replication.state.tier.TieringCommand.CommitBlocks;
@@ -236,6 +239,27 @@ class BlocksTest {
         assertThat(evict(blocks())).isOne();
         assertThat(rig.status(P0).bytes()).isEqualTo(blocks().get(0).length());
         assertThat(rig.status(P0).records()).isOne();
+    }
+
+    @Test
+    void anEvictionDoesNotMakeExpiredRecordsReadableAgain() {
+        Retention limits = new Retention(10_000, Retention.UNLIMITED, 0, 0);
+        append("expired");
+        time.advance(Duration.ofSeconds(5));
+        backUp("b");
+        backUp("c");
+        time.advance(Duration.ofSeconds(6));
+        long now = rig.shard.starts().nowMillis();
+        BiFunction<Rows, Partition, List<ExtentRow>> evictable = (rows, partition) -> Evictions.oldest(
+                rows, List.of(Evictions.withoutExpired(rows, partition, limits, now)), Long.MAX_VALUE, 10);
+        int evicted = evict(read(evictable));
+        Partition readable = read((rows, partition) -> Expiry.readable(rows, partition, limits, now));
+        assertThat(readable.logStart()).isOne();
+        assertThat(evicted).isOne();
+
+        rig.execute(new TrimPartition(P0, 1));
+        assertThat(evict(read(evictable))).isOne();
+        assertThat(rig.index.liveBytes()).isEmpty();
     }
 
     @Test

@@ -157,7 +157,13 @@ public final class Evictor {
                 long wanted = bytes - total;
                 long evicted = evict(shard.tiers()
                         .read(rows -> Evictions.oldest(
-                                rows, shard.table().written(topic -> true).toList(), wanted, BLOCKS_AT_ONCE)));
+                                rows,
+                                shard.table()
+                                        .written(topic -> true)
+                                        .map(partition -> withoutExpired(rows, partition))
+                                        .toList(),
+                                wanted,
+                                BLOCKS_AT_ONCE)));
                 if (evicted == 0) {
                     break;
                 }
@@ -193,13 +199,21 @@ public final class Evictor {
                     Tiering limit = limits.computeIfAbsent(partition.id().topic(), Evictor.this::settings);
                     blocks.addAll(Evictions.beyondRetention(
                             rows,
-                            partition,
+                            withoutExpired(rows, partition),
                             limit.localMillis() == Retention.UNLIMITED ? Long.MIN_VALUE : now - limit.localMillis(),
                             limit.localBytes() == Retention.UNLIMITED ? Long.MAX_VALUE : limit.localBytes(),
                             BLOCKS_AT_ONCE - blocks.size()));
                 }
             }
             return blocks;
+        }
+
+        private Partition withoutExpired(Rows rows, Partition partition) {
+            return Evictions.withoutExpired(
+                    rows,
+                    partition,
+                    shard.starts().limits(partition.id()),
+                    shard.starts().nowMillis());
         }
 
         /** Evicts blocks, and has those that the store lacks uploaded again. Returns the bytes of the evicted ones. */

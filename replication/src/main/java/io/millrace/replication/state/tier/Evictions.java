@@ -1,6 +1,8 @@
 package io.millrace.replication.state.tier;
 
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.Retention;
+import io.millrace.replication.state.expiry.Expiry;
 import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.row.BlockRows;
 import io.millrace.replication.state.row.TiersRow;
@@ -68,6 +70,16 @@ public final class Evictions {
             });
         }
         return chosen.stream().sorted(OLDEST_FIRST).toList();
+    }
+
+    /**
+     * Returns a partition without the blocks that have expired records above the log start. An offloaded block expires
+     * as a whole, so their eviction would make these records readable again.
+     */
+    public static Partition withoutExpired(Rows rows, Partition partition, Retention limits, long nowMillis) {
+        long start = Expiry.readable(rows, partition, limits, nowMillis).logStart();
+        ExtentRow block = start > partition.logStart() ? BlockRows.locate(rows, partition.handle(), start) : null;
+        return partition.beginningAt(block != null && block.baseOffset() < start ? block.lastOffset() + 1 : start);
     }
 
     private static boolean isStable(Partition partition, ExtentRow block) {
