@@ -8,6 +8,11 @@ import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
+import io.millrace.backup.v1.PackIndex;
+import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.internal.v1.BackupRow;
+import io.millrace.internal.v1.BackupStatus;
+import io.millrace.internal.v1.BlockExtent;
 import io.millrace.internal.v1.ConnectionsRequest;
 import io.millrace.internal.v1.EntryHeader;
 import io.millrace.internal.v1.ImportRequest;
@@ -18,6 +23,8 @@ import io.millrace.internal.v1.OnBehalf;
 import io.millrace.internal.v1.QueueCommand;
 import io.millrace.internal.v1.QuotaRow;
 import io.millrace.internal.v1.ReplyConsumer;
+import io.millrace.internal.v1.RestoreRow;
+import io.millrace.internal.v1.RestoreRowsCommand;
 import io.millrace.internal.v1.StatusRequest;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CreateNamespaceRequest;
@@ -29,6 +36,7 @@ import io.millrace.v1.InitTransactionsRequest;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.QuotaStatus;
+import io.millrace.v1.RestorePoint;
 import io.millrace.v1.ShardBalance;
 import io.millrace.v1.VerifyReplicasRequest;
 import io.millrace.v1.WorkRequest;
@@ -61,13 +69,21 @@ class DescriptorTest {
                         ClaimRequest.getDescriptor(),
                         VerifyReplicasRequest.getDescriptor(),
                         EntryHeader.getDescriptor(),
+                        RestoreRow.getDescriptor(),
+                        RestoreRowsCommand.getDescriptor(),
+                        SnapshotEntry.getDescriptor(),
                         ImportRequest.getDescriptor(),
+                        BlockExtent.getDescriptor(),
                         MetadataEntry.getDescriptor(),
                         LayoutCommand.getDescriptor(),
                         MeasuredLoad.getDescriptor(),
                         ShardBalance.getDescriptor(),
+                        BackupRow.getDescriptor(),
+                        BackupStatus.getDescriptor(),
                         QuotaRow.getDescriptor(),
+                        PackIndex.getDescriptor(),
                         QuotaStatus.getDescriptor(),
+                        RestorePoint.getDescriptor(),
                         StatusRequest.getDescriptor(),
                         WorkRequest.getDescriptor(),
                         LoginRequest.getDescriptor(),

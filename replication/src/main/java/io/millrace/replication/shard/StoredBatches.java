@@ -3,9 +3,12 @@ package io.millrace.replication.shard;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Executed;
 import io.millrace.replication.apply.PartitionTable;
+import io.millrace.replication.extent.BlockPendingException;
 import io.millrace.replication.extent.DamagedExtent;
 import io.millrace.replication.extent.ExtentReader;
+import io.millrace.replication.extent.ExtentReader.Damage;
 import io.millrace.replication.extent.ExtentReader.DamageException;
+import io.millrace.replication.extent.OffloadedBlocks;
 import io.millrace.replication.extent.StoredExtents;
 import io.millrace.replication.extent.StoredExtents.Serving;
 import io.millrace.replication.state.Cleaning;
@@ -17,7 +20,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.MarkCompacted;
 import io.millrace.replication.state.ShardCommand.ReplaceBatches;
-import io.millrace.replication.state.command.BatchReplacement;
+import io.millrace.replication.state.expiry.Expiry;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.EpochRow;
@@ -30,6 +33,7 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -48,19 +52,23 @@ public record StoredBatches(
         int shard,
         PartitionIndex index,
         ExtentSource source,
+        OffloadedBlocks offloaded,
         StoredExtents extents,
         Serving serving,
         Repairing repairing,
         Proposer proposer) {
     private static final int MAX_LOOKS = 4;
 
+    /** Maximum wait for an offloaded block while the object store responds. */
+    private static final Duration BLOCK_WAIT = Duration.ofSeconds(15);
+
     /** Proposes a command with the batches that belong to it. */
-    interface Proposer {
+    public interface Proposer {
         CompletableFuture<CommandResult> propose(ShardCommand<?> command, ByteBuffer batches, Duration timeout);
     }
 
     /** Calls a read, and repeats it once if it found damage that could be repaired. */
-    interface Repairing {
+    public interface Repairing {
         <T> T call(PartitionId partition, Supplier<T> read);
     }
 
@@ -125,16 +133,36 @@ public record StoredBatches(
         return repairing.call(id, () -> read(id, offset, end)).orElse(null);
     }
 
-    /** Reads a whole extent. Faults: CORRUPT. */
-    ByteBuffer verified(PartitionId id, ExtentRow row, List<EpochStart> epochs) {
+    /**
+     * Reads a whole extent, local or offloaded. Faults: CORRUPT, from the first damaged batch to the end of the extent,
+     * so that the caller can continue with the next one.
+     */
+    public ByteBuffer verified(PartitionId id, ExtentRow row, List<EpochStart> epochs) {
+        ExtentReader reader = row.isOffloaded()
+                ? new ExtentReader(offloaded.awaiting(BLOCK_WAIT, () -> block(id, row)), row, epochs)
+                : new ExtentReader(source, row, epochs);
         ByteBuffer batches = ByteBuffer.allocate(row.length());
         try {
-            new ExtentReader(source, row, epochs).readAll(batches);
+            reader.readAll(batches);
         } catch (DamageException e) {
-            extents.known().found(DamagedExtent.of(id, row, e.damage()));
-            throw ExtentReader.fault(e.damage(), "partition/" + id).asException();
+            if (!row.isOffloaded()) {
+                extents.known().found(DamagedExtent.of(id, row, e.damage()));
+            }
+            Damage first = e.damage();
+            Damage rest = new Damage(first.from(), row.lastOffset() + 1, first.position(), first.reason());
+            throw ExtentReader.fault(rest, "partition/" + id).asException();
         }
         return batches.flip();
+    }
+
+    private ExtentReader.Bytes block(PartitionId id, ExtentRow row) {
+        try {
+            ExtentReader.Bytes bytes = offloaded.bytes(row);
+            offloaded.source().release(row);
+            return bytes;
+        } catch (BlockPendingException e) {
+            throw e.asFault("partition/" + id);
+        }
     }
 
     private Optional<Stored> read(PartitionId id, long offset, long end) {
@@ -153,15 +181,20 @@ public record StoredBatches(
     }
 
     /**
-     * Replaces adjacent extents, or deletes them.
+     * Replaces adjacent extents, or deletes them. A remainder that ends below the log start is not stored, because no
+     * trim would delete it.
      *
      * @param replaced all extents of their partition from the first to the last, as they were read
      * @return false: the extents had changed since, and nothing was done
      */
-    public boolean replace(PartitionId id, List<ExtentRow> replaced, @Nullable Remainder by) {
+    public boolean replace(PartitionId id, List<ExtentRow> replaced, @Nullable Remainder remainder) {
         ExtentRow first = replaced.get(0);
         long last = replaced.get(replaced.size() - 1).lastOffset();
-        long seen = BatchReplacement.digest(replaced);
+        long seen = ExtentRows.digest(replaced);
+        Remainder by = remainder == null
+                        || remainder.lastOffset() < look(id).partition().logStart()
+                ? null
+                : remainder;
         ReplaceBatches command = by == null
                 ? ReplaceBatches.byNothing(first.partition(), first.baseOffset(), last, seen)
                 : new ReplaceBatches(
@@ -176,6 +209,27 @@ public record StoredBatches(
                         by.records());
         return execute(id, command, by == null ? ByteBuffer.allocate(0) : by.batches())
                 .replaced();
+    }
+
+    /**
+     * Deletes the extents that end below the log start. A replacement leaves one if a trim overtakes it, or if an earlier
+     * release proposed it.
+     *
+     * @return false: some may be left, and the call must be repeated
+     */
+    public boolean deleteTrimmed(PartitionId id) {
+        List<ExtentRow> trimmed = viewing(id, (view, partition) -> {
+            List<ExtentRow> found = new ArrayList<>();
+            ExtentRows.scan(
+                    view,
+                    partition.handle(),
+                    0,
+                    row -> row.lastOffset() < partition.logStart()
+                            && found.add(row)
+                            && found.size() < Expiry.EXTENTS_AT_ONCE);
+            return found;
+        });
+        return trimmed.isEmpty() || (replace(id, trimmed, null) && trimmed.size() < Expiry.EXTENTS_AT_ONCE);
     }
 
     /**

@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.PeerTransport;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -68,6 +69,7 @@ class BrokerSurveyTest {
                 empty.access(),
                 empty.namespaces(),
                 empty.layout(),
-                QuotaSet.EMPTY);
+                QuotaSet.EMPTY,
+                BackupState.NONE);
     }
 }

@@ -1,6 +1,7 @@
 package io.millrace.broker.start;
 
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.clean.BackupErasures;
 import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.clean.OwnErasures;
 import io.millrace.broker.config.BrokerConfig;
@@ -75,6 +76,7 @@ import java.util.function.LongSupplier;
 public record CoreParts(
         Core core,
         LeaderClient leaders,
+        ShardCommands commands,
         ReplicaCheck replicaCheck,
         Reassignments reassignments,
         ExecutorService calls,
@@ -217,8 +219,14 @@ public record CoreParts(
                 admission,
                 new QuotaAdmin(shared, quotas),
                 new Verification(
-                        view::image, toShards, role.replicaChecks(replicaCheck), checks, environment.random(), nanos),
-                new Erasures(shared, toShards, environment.time(), nanos),
+                        view::image,
+                        shard -> partitions.leader(shard).broker(),
+                        toShards,
+                        role.replicaChecks(replicaCheck),
+                        checks,
+                        environment.random(),
+                        nanos),
+                new Erasures(shared, toShards, new BackupErasures(shared), environment.time(), nanos),
                 new Management(
                         new BrokerSurvey(view::image, role.leaders(), role::isReachable, nanos),
                         host.sockets(),
@@ -230,7 +238,14 @@ public record CoreParts(
         BrokerMetrics.core(metrics, core, role.own());
         QuotaParts.start(host, core, role.leaders());
         return new CoreParts(
-                core, role.leaders(), replicaCheck, reassignments(host, core, role.leaders()), calls, readers, timers);
+                core,
+                role.leaders(),
+                toShards,
+                replicaCheck,
+                reassignments(host, core, role.leaders()),
+                calls,
+                readers,
+                timers);
     }
 
     private static Reassignments reassignments(Host host, Core core, LeaderClient leaders) {

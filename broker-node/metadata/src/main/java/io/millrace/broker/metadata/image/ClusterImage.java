@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.image;
 
 import io.millrace.broker.access.AccessImage;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.layout.Layout;
@@ -46,7 +47,8 @@ public record ClusterImage(
         AccessImage access,
         NamespaceSet namespaces,
         Layout layout,
-        QuotaSet quotas) {
+        QuotaSet quotas,
+        BackupState backups) {
     public static final int SLOTS = Slots.COUNT;
 
     public static final ClusterImage EMPTY = new ClusterImage(
@@ -61,7 +63,8 @@ public record ClusterImage(
             AccessImage.EMPTY,
             NamespaceSet.ONLY_DEFAULT,
             Layout.INITIAL,
-            QuotaSet.EMPTY);
+            QuotaSet.EMPTY,
+            BackupState.NONE);
 
     /** The outcome of a change. */
     public sealed interface Outcome {
@@ -292,6 +295,14 @@ public record ClusterImage(
                 .build();
     }
 
+    /** Returns what a restore would use. Two images need the same restore point if these are equal. */
+    public ClusterImage restorable() {
+        return next().version(0)
+                .brokers(EMPTY.brokers)
+                .backups(backups.withoutProgress())
+                .build();
+    }
+
     /** Returns a builder of the next version, for the pure transitions. */
     public Builder next() {
         return new Builder();
@@ -311,6 +322,7 @@ public record ClusterImage(
         private NamespaceSet namespaces = ClusterImage.this.namespaces;
         private Layout layout = ClusterImage.this.layout;
         private QuotaSet quotas = ClusterImage.this.quotas;
+        private BackupState backups = ClusterImage.this.backups;
 
         Builder clusterId(UUID value) {
             clusterId = value;
@@ -342,7 +354,7 @@ public record ClusterImage(
             return this;
         }
 
-        Builder nextProducerId(long value) {
+        public Builder nextProducerId(long value) {
             nextProducerId = value;
             return this;
         }
@@ -352,12 +364,12 @@ public record ClusterImage(
             return this;
         }
 
-        Builder access(AccessImage value) {
+        public Builder access(AccessImage value) {
             access = value;
             return this;
         }
 
-        Builder namespaces(NamespaceSet value) {
+        public Builder namespaces(NamespaceSet value) {
             namespaces = value;
             return this;
         }
@@ -369,6 +381,11 @@ public record ClusterImage(
 
         Builder quotas(QuotaSet value) {
             quotas = value;
+            return this;
+        }
+
+        public Builder backups(BackupState value) {
+            backups = value;
             return this;
         }
 
@@ -385,7 +402,8 @@ public record ClusterImage(
                     access,
                     namespaces,
                     layout,
-                    quotas);
+                    quotas,
+                    backups);
         }
     }
 }

@@ -1,19 +1,19 @@
-package io.millrace.broker.metadata.replica;
+package io.millrace.common;
 
 import com.google.protobuf.Message;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Divides rows for messages of bounded size. Pure. */
-final class RowGroups {
+public final class RowGroups {
     private RowGroups() {}
 
     /** Returns the rows in their order, in groups of about this size. A single row may be larger. */
-    static List<List<Message>> of(List<Message> rows, int bytes) {
-        List<List<Message>> groups = new ArrayList<>();
-        List<Message> group = new ArrayList<>();
+    public static <M extends Message> List<List<M>> of(List<M> rows, int bytes) {
+        List<List<M>> groups = new ArrayList<>();
+        List<M> group = new ArrayList<>();
         int size = 0;
-        for (Message row : rows) {
+        for (M row : rows) {
             if (size > 0 && size + row.getSerializedSize() > bytes) {
                 groups.add(group);
                 group = new ArrayList<>();

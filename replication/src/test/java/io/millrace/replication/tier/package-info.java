@@ -1,0 +1,5 @@
+/** Tests of snapshots and blocks. */
+@NullMarked
+package io.millrace.replication.tier;
+
+import org.jspecify.annotations.NullMarked;
