@@ -200,7 +200,8 @@ final class GrowthIT {
                 Awaitility.await("the copies have begun")
                         .atMost(LONG)
                         .until(() -> Files.exists(brokers.data(2).resolve("shards/1")));
-                assertThat(cluster.run("cluster replication 3")).anyMatch(line -> line.contains("shard 1:"));
+                assertThat(cluster.run("cluster replication 3"))
+                        .anyMatch(line -> line.contains("1: copy to brokers 2, 3"));
                 cluster.awaitShards(1, 3);
 
                 assertCopiedOnce(brokers, 2, 20 * retained);
