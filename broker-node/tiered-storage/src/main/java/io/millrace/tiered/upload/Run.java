@@ -1,6 +1,5 @@
 package io.millrace.tiered.upload;
 
-import com.google.common.base.Supplier;
 import com.google.common.base.Suppliers;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
@@ -16,6 +15,7 @@ import io.millrace.storage.PackId;
 import io.millrace.tiered.repository.Repositories;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
