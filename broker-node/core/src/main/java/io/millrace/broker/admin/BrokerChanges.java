@@ -36,6 +36,9 @@ import java.util.TreeSet;
  * @param addShards adds the shards that the present number of brokers calls for
  */
 public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnable addShards) {
+    private static final String STANDALONE =
+            "This broker is standalone. To grow it into a cluster, restart it and start two new brokers, all with the same cluster.seeds.";
+
     /**
      * Adds missing shards, and spreads the replicas evenly over all brokers. A broker that was being drained stays in the
      * cluster, and one that was removed may start again.
@@ -47,7 +50,6 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
     }
 
     private List<Move> add(int broker) {
-        checkNotStandalone();
         if (known(broker).state() == BrokerEntry.State.REMOVED) {
             Formats.require(Formats.THIRD, metadata.image(), "Adding a removed broker again");
         } else {
@@ -68,13 +70,9 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
         return place(before, placement);
     }
 
-    private void checkNotStandalone() {
+    private boolean isStandalone() {
         Collection<BrokerEntry> brokers = metadata.image().brokers().values();
-        if (brokers.size() == 1 && brokers.iterator().next().peer() == null) {
-            throw Faults.invalid(
-                    "cluster",
-                    "This broker is standalone. To grow it into a cluster, restart it and start two new brokers, all with the same cluster.seeds.");
-        }
+        return brokers.size() == 1 && brokers.iterator().next().peer() == null;
     }
 
     private boolean isDown(int broker) {
@@ -94,7 +92,9 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
             throw Faults.invalid("cluster", "The replication must be 3 or 5, not " + replication + ".");
         }
         Formats.require(Formats.THIRD, metadata.image(), "Changing the replication");
-        checkNotStandalone();
+        if (isStandalone()) {
+            throw Faults.invalid("cluster", STANDALONE);
+        }
         Set<Integer> responding = health.look().reachable();
         long available = metadata.image().brokers().values().stream()
                 .filter(broker -> broker.state() == BrokerEntry.State.ACTIVE
@@ -273,8 +273,10 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
             throw Faults.failed(
                     ErrorCode.UNKNOWN_BROKER,
                     resource(broker),
-                    "Broker " + broker
-                            + " is not in the cluster. Start it with the cluster.seeds of this cluster, and it joins automatically.");
+                    "Broker " + broker + " is not in the cluster. "
+                            + (isStandalone()
+                                    ? STANDALONE
+                                    : "Start it with the cluster.seeds of this cluster, and it joins automatically."));
         }
         return entry;
     }
