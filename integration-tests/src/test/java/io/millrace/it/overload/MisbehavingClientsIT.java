@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A broker with a heap of 256 MiB and 1,024 open files faces 200 clients at each port that stall, trickle, flood, or
+ * A broker with a heap of 256 MiB and 1,064 open files faces 200 clients at each port that stall, trickle, flood, or
  * send the largest legal requests. It stays up, and every call of a well-behaved client succeeds. The test prints the
  * latencies of those calls, while the other clients connect and afterwards. {@code -Dmillrace.seconds} sets the duration of the latter.
  */
@@ -31,6 +31,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class MisbehavingClientsIT {
     private static final int CLIENTS = 200;
+
+    /** Just enough for all clients, beside the broker's jars and files. A secured broker makes the probe reconnect. */
+    private static final int OPEN_FILES = 1_064;
+
     private static final Duration CONNECTING = Duration.ofSeconds(10);
     private static final Duration TIME = Duration.ofSeconds(Long.getLong("millrace.seconds", 15));
 
@@ -42,7 +46,9 @@ final class MisbehavingClientsIT {
     }
 
     private ForkedBroker.Builder smallBroker() {
-        return ForkedBroker.in(directory).heap("256m").under("bash", "-c", "ulimit -n 1024 && exec \"$@\"", "bash");
+        return ForkedBroker.in(directory)
+                .heap("256m")
+                .under("bash", "-c", "ulimit -n " + OPEN_FILES + " && exec \"$@\"", "bash");
     }
 
     @Test
