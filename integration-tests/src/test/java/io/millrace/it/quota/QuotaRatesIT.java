@@ -261,6 +261,10 @@ final class QuotaRatesIT {
             flood(traffic, ALL, 1);
             var unused = p99Millis(producer, VARIANT); // the JIT compilers are still busy
             double beside = p99Millis(producer, time);
+            // The same clients wait even longer. So this shows whether the waiting or the admitted traffic costs.
+            loud.limit(Entity.NAMESPACE, Kind.BYTES_IN, LIMIT / 10);
+            loud.limit(Entity.NAMESPACE, Kind.BYTES_OUT, LIMIT / 10);
+            double besideATenth = p99Millis(producer, time);
             loud.unlimit();
             double unlimited = p99Millis(producer, MEASUREMENT.dividedBy(6));
             traffic.finish();
@@ -269,9 +273,10 @@ final class QuotaRatesIT {
             System.out.printf(
                     Locale.ROOT,
                     "operate: p99 of a quiet tenant's writes: %.1f ms alone, %.1f ms beside a flood under its quota,"
-                            + " %.1f ms beside a flood without one%n",
+                            + " %.1f ms under a tenth of it, %.1f ms without one%n",
                     alone,
                     beside,
+                    besideATenth,
                     unlimited);
             assertThat(beside).isLessThanOrEqualTo(2 * alone);
         }
