@@ -17,12 +17,14 @@ import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.client.builder.AwsClientBuilder;
 import software.amazon.awssdk.awscore.client.builder.AwsSyncClientBuilder;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
-import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.retries.DefaultRetryStrategy;
+import software.amazon.awssdk.retries.api.RetryStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentialsProvider;
@@ -34,6 +36,7 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
  */
 final class S3Clients implements AutoCloseable {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final int ATTEMPTS = 3;
 
     private final S3Settings settings;
     private final Map<String, String> environment;
@@ -108,7 +111,20 @@ final class S3Clients implements AutoCloseable {
                         .socketTimeout(settings.timeout().dividedBy(2)))
                 .overrideConfiguration(options -> options.defaultProfileFile(noProfile())
                         .apiCallTimeout(settings.timeout())
-                        .retryStrategy(AwsRetryStrategy.doNotRetry()));
+                        .retryStrategy(retries()));
+    }
+
+    /**
+     * S3 answers some requests with 500 or 503 in normal operation, and expects them again after a pause. Other failures
+     * are left to the caller, so that it notices an outage at once.
+     */
+    private static RetryStrategy retries() {
+        return DefaultRetryStrategy.standardStrategyBuilder()
+                .useClientDefaults(false)
+                .maxAttempts(ATTEMPTS)
+                .retryOnException(failure ->
+                        failure instanceof AwsServiceException e && (e.statusCode() == 500 || e.statusCode() == 503))
+                .build();
     }
 
     private static ProfileFile noProfile() {

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Immutable objects with strongly consistent reads and listings. Thread-safe. Every call blocks, is tried once, and
- * fails with an {@link ObjectStoreException}.
+ * Immutable objects with strongly consistent reads and listings. Thread-safe. Every call blocks, and fails with an
+ * {@link ObjectStoreException}. It is repeated only if the server asks for that.
  *
  * <p>A key consists of names separated by slashes. A name has letters, digits, {@code -} and {@code .}, and does not
  * begin with a dot.

@@ -17,6 +17,8 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
@@ -75,12 +77,21 @@ class S3StoreTest extends ObjectStoreContract {
         "403, RequestTimeTooSkewed, DENIED, clocks",
         "404, NoSuchBucket, NO_STORE, the bucket does not exist",
         "301, PermanentRedirect, NO_STORE, object-store.region",
-        "404, PageOfAProxy, UNAVAILABLE, PageOfAProxy",
-        "503, SlowDown, UNAVAILABLE, SlowDown"
+        "404, PageOfAProxy, UNAVAILABLE, PageOfAProxy"
     })
     void namesTheCauseOfAFailure(int status, String code, Kind kind, String message) {
         server.script.add(error(status, code));
         assertFails(kind, message, () -> store.get("a/b", 0, 1));
+    }
+
+    @Test
+    void repeatsARequestTwiceIfTheServerIsBusy() {
+        store.put("a/b", text("x"));
+        server.script.addAll(List.of(error(503, "SlowDown"), error(500, "InternalError")));
+        assertThat(store.page("a", "")).hasSize(1);
+
+        server.script.addAll(Collections.nCopies(3, error(503, "SlowDown")));
+        assertFails(Kind.UNAVAILABLE, "SlowDown", () -> store.get("a/b", 0, 1));
     }
 
     @Test
