@@ -234,6 +234,25 @@ final class OffloadedReadTest {
     }
 
     @Test
+    void aCompactionIsRepeatedIfABlockWasPutBackDuringTheRound() {
+        ExtentRow block = upload(P0);
+        shard.blocks().evict(List.of(block));
+        append(P0);
+        ByteBuffer bytes = Objects.requireNonNull(store.content.remove(block));
+        Pace putsBack = any -> {
+            store.content.put(block, bytes);
+            return true;
+        };
+
+        Compaction.Round round = new Compaction(
+                        shard.batches(), P0, new Compaction.Rules(0, 0, 0, true), 1000, putsBack)
+                .run(shard.time().nowMillis());
+
+        assertThat(round.damaged()).isOne();
+        assertThat(shard.batches().look(P0).cleaning().compactedTo()).isZero();
+    }
+
+    @Test
     void anErasureDropsAnUploadedBlockThatHasTrimmedRecords() {
         upload(P0);
         ExtentRow second = upload(P0);

@@ -16,6 +16,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.storage.clean.Pace;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compacts a partition: it keeps the latest record of each key and removes the earlier ones. Runs where the shard is
@@ -81,15 +82,18 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
             return Round.NOTHING;
         }
         LatestOffsets latest = new LatestOffsets(maxKeys);
-        long learned = learn(latest, dirty, Math.max(dirty, end));
-        if (learned < 0) {
+        Learned keys = learn(latest, dirty, Math.max(dirty, end));
+        if (keys == null) {
             return Round.NOTHING;
         }
+        long learned = keys.end();
         Superseded filter = new Superseded(latest, removable);
         Swept swept = new Sweep(stored, partition, filter, rules.joins(), pace)
                 .run(look.partition().logStart(), learned);
-        if (!swept.isComplete() || swept.damaged() > 0) {
-            return new Round(swept.dropped(), false, swept.damaged());
+        // An extent may have been restored between the two passes. Its keys are still unknown then.
+        int damaged = Math.max(keys.damaged(), swept.damaged());
+        if (!swept.isComplete() || damaged > 0) {
+            return new Round(swept.dropped(), false, damaged);
         }
         stored.compacted(partition, learned, pending(look.cleaning(), removable, learned, filter));
         return new Round(swept.dropped(), learned < end, 0);
@@ -124,8 +128,12 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
         return filter.tombstones > 0 ? end : 0;
     }
 
-    /** @return the offset up to which keys were collected; -1: stopped */
-    private long learn(LatestOffsets latest, long from, long end) {
+    /** The offset up to which keys were collected, and the number of extents below it that could not be read. */
+    private record Learned(long end, int damaged) {}
+
+    /** Returns null if it was stopped. */
+    private @Nullable Learned learn(LatestOffsets latest, long from, long end) {
+        int damaged = 0;
         long next = from;
         while (next < end && !latest.isFull()) {
             Stored extent;
@@ -135,14 +143,15 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
                 if (!(e.fault().detail() instanceof Fault.CorruptRange range)) {
                     throw e;
                 }
-                next = range.to(); // the sweep finds the same damage
+                damaged++;
+                next = range.to();
                 continue;
             }
             if (extent == null) {
-                return end;
+                return new Learned(end, damaged);
             }
             if (!pace.take(extent.row().length())) {
-                return -1;
+                return null;
             }
             for (Batches.Batch batch : new Batches(extent.batches())) {
                 if (!batch.header().isControl() && extent.aborted().of(batch.header()) == null) {
@@ -151,7 +160,7 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
             }
             next = extent.row().lastOffset() + 1;
         }
-        return next;
+        return new Learned(next, damaged);
     }
 
     private static void learn(LatestOffsets latest, ByteBuffer batches, int position) {
