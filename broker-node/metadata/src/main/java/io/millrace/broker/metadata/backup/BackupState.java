@@ -163,9 +163,16 @@ public record BackupState(
         return repositories.isEmpty() ? this : with(erasures.erased(topic, lastNumber()));
     }
 
-    /** See {@link ErasedTopics#cleaned}. */
+    /** See {@link ErasedTopics#cleaned}. A restore point counts only if it has the topics of the latest restore. */
     public BackupState cleaned(List<UUID> topics, long restorePoint) {
-        return with(erasures.cleaned(topics, restorePoint));
+        return restore.getState() == RestoreRow.State.RUNNING || restorePoint <= restore.getEndedAfter()
+                ? this
+                : with(erasures.cleaned(topics, restorePoint));
+    }
+
+    /** Records the start of a restore, whose blocks may share their packs with erased records. */
+    public BackupState restoring(RestoreRow next) {
+        return with(erasures.reopened()).withRestore(next);
     }
 
     public BackupState withRestore(RestoreRow next) {

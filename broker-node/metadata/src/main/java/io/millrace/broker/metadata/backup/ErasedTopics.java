@@ -62,6 +62,11 @@ public record ErasedTopics(Map<UUID, Erasure> byTopic) {
         return new ErasedTopics(next);
     }
 
+    /** Makes all erasures pending again, because a restore may use packs that were replaced for them. */
+    ErasedTopics reopened() {
+        return new ErasedTopics(Maps.transformValues(byTopic, erasure -> new Erasure(erasure.backup(), 0)));
+    }
+
     /** Forgets the erasures whose records are in no restore point from this one on. */
     ErasedTopics collected(long restorePoint) {
         return new ErasedTopics(

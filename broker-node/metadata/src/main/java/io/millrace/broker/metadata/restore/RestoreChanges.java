@@ -62,7 +62,7 @@ public final class RestoreChanges {
         }
         long floor = Math.max(last.getProducerIdFloor(), wanted.getProducerIdFloor());
         BackupState backups = image.backups()
-                .withRestore(wanted.toBuilder()
+                .restoring(wanted.toBuilder()
                         .setState(RestoreRow.State.RUNNING)
                         .setProducerIdFloor(floor)
                         .addAllShards(image.shards().values().stream()

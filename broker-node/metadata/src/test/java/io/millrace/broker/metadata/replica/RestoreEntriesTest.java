@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
@@ -32,6 +33,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -170,5 +172,32 @@ final class RestoreEntriesTest {
         begin(entries);
 
         assertThat(List.of(ids.next(Caller.BROKER), ids.next(Caller.BROKER))).containsExactly(5_000L, 5_001L);
+    }
+
+    @Test
+    void anErasureIsPendingAgainUntilARestorePointHasTheRestoredTopics() {
+        BackupState erased = BackupState.NONE
+                .writingTo(REPOSITORY, 0)
+                .begin(new BackupState.Begun(7, 7))
+                .erased(FORMER)
+                .begin(new BackupState.Begun(8, 8))
+                .cleaned(List.of(FORMER), 8);
+        assertThat(erased.erasures().pending()).isEmpty();
+        view.offer(empty.next().backups(erased).build());
+
+        begin(entries);
+        assertThat(pendingAfterCleanup(8)).containsExactly(FORMER);
+        entries.end(0, "");
+        assertThat(pendingAfterCleanup(8)).containsExactly(FORMER);
+        assertThat(pendingAfterCleanup(9)).isEmpty();
+    }
+
+    private Set<UUID> pendingAfterCleanup(long restorePoint) {
+        return metadata.image()
+                .backups()
+                .cleaned(List.of(FORMER), restorePoint)
+                .erasures()
+                .pending()
+                .keySet();
     }
 }
