@@ -33,7 +33,7 @@ record RestorePoints(Repository own) {
                                     + " under object-store.url. To list them, run: millrace backup list")),
                     request.at());
         }
-        if (request.topic() != null && own.manifests(0).findAny().isPresent()) {
+        if (request.topic() != null && meansOwn(request)) {
             return require(own, request.at());
         }
         // A new cluster soon has restore points of its own, which are empty.
@@ -56,7 +56,15 @@ record RestorePoints(Repository own) {
         return found.get(0);
     }
 
-    private static RestorePoint require(Repository repository, @Nullable Instant at) {
+    /** Whether a request names this cluster's repository, or names none while that one has restore points. */
+    boolean meansOwn(RestoreRequest request) {
+        return request.repository().isEmpty()
+                ? own.manifests(0).findAny().isPresent()
+                : request.repository().equals(own.id());
+    }
+
+    /** @throws FaultException INVALID_REQUEST if the repository has no restore point at or before the time */
+    static RestorePoint require(Repository repository, @Nullable Instant at) {
         ManifestId id = newest(repository, at)
                 .orElseThrow(() -> invalid("Repository " + repository.id() + " has no restore point" + by(at) + "."
                         + repository

@@ -53,9 +53,31 @@ public final class Restores {
         this.random = random;
     }
 
-    /** Verifies a restore point, and changes nothing. It fails as {@link #start} would, but returns damage in the plan. */
+    /**
+     * Verifies a restore point, and changes nothing. It fails as {@link #start} would, but returns damage in the plan,
+     * and lets a cluster with topics verify its own backup.
+     */
     public RestorePlan plan(RestoreRequest request) {
-        return guarded(() -> prepare(request)).plan();
+        return guarded(
+                () -> isOwnBackup(request) ? verify(request) : prepare(request).plan());
+    }
+
+    private boolean isOwnBackup(RestoreRequest request) {
+        repositories.requireUsable();
+        return request.topic() == null
+                && metadata.image().topics().size() > 0
+                && new RestorePoints(repositories.current()).meansOwn(request);
+    }
+
+    private RestorePlan verify(RestoreRequest request) {
+        RestorePoint point = RestorePoints.require(repositories.current(), request.at());
+        return Inventory.of(
+                        point,
+                        new Translation(point.image(), intent(request, point).build()))
+                .plan(
+                        point.image().access().users().size(),
+                        List.of("This is the cluster's own backup, which was only verified. A whole cluster can be"
+                                + " restored only into a cluster without topics."));
     }
 
     /** Returns when the metadata has stored the request. {@link #progress} shows its outcome. */
@@ -92,7 +114,7 @@ public final class Restores {
         new RestoreEntries(metadata, restore.getId()).end(0, "The restore was cancelled.");
     }
 
-    private Prepared guarded(Supplier<Prepared> work) {
+    private <T> T guarded(Supplier<T> work) {
         if (!planning.tryAcquire()) {
             throw Faults.failed(
                     ErrorCode.OVERLOADED, "backup", "This broker is verifying another restore point. Try again.");
