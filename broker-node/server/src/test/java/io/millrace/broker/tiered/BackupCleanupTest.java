@@ -15,6 +15,7 @@ import io.millrace.internal.v1.BackupStatus;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.fixture.FaultyStore.Operation;
 import io.millrace.objects.format.Lock;
+import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
 import io.millrace.v1.CreateTopicRequest;
@@ -27,6 +28,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What leaves the object store, and what must stay. */
 final class BackupCleanupTest {
@@ -177,6 +180,26 @@ final class BackupCleanupTest {
             assertThat(store.hasInPacks(repository, "secret-address")).isFalse();
             assertThat(store.records(pruned)).contains("public-address", "an-order");
             assertThat(pruned.getErasuresList()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anIdleClusterReplacesARestorePointThatHasLostItsMetadataOrManifest(boolean losesMetadata) {
+        try (TestBroker broker = start("backup.interval=200ms", "backup.retention=1s")) {
+            broker.createTopic("orders", 1);
+            BackupStatus taken = backUp(broker);
+            Repository repository = store.repository(taken.getRepository());
+            Manifest lost = store.newest(taken);
+
+            repository.delete(
+                    losesMetadata
+                            ? repository.snapshotKey(lost.metadata().get(0).id())
+                            : repository.manifestKey(lost.id()));
+
+            await().ignoreExceptions()
+                    .untilAsserted(() -> assertThat(store.newest(status(broker)).metadata())
+                            .doesNotContainAnyElementsOf(lost.metadata()));
         }
     }
 }

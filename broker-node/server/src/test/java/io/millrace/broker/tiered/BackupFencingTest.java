@@ -12,6 +12,8 @@ import io.millrace.broker.fixture.TestBroker;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.BackupStatus;
 import io.millrace.objects.format.Repository;
+import io.millrace.tiered.restore.RestorePlan;
+import io.millrace.tiered.restore.RestoreRequest;
 import io.millrace.v1.AlterTopicConfigRequest;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.DeleteTopicRequest;
@@ -147,6 +149,32 @@ final class BackupFencingTest {
             assertThat(store.records(awaitCopy(broker))).contains("local-record");
             assertThat(broker.broker.tieredStorage().prune(Caller.BROKER).getError())
                     .isEmpty();
+        }
+    }
+
+    @Test
+    void offloadedRecordsOfALostRepositoryAreReported() throws IOException {
+        try (TestBroker broker = store.start(directory.resolve("data"), "backup.interval=200ms")) {
+            broker.admin()
+                    .createTopic(CreateTopicRequest.newBuilder()
+                            .setName("orders")
+                            .setPartitions(1)
+                            .putConfig("local.retention.bytes", "0")
+                            .build());
+            publish(broker, "orders", "key", "offloaded-record");
+            await().until(() -> broker.metric("millrace_offload_evicted_bytes_total") > 0);
+            String lost = backUp(broker).getRepository();
+            Files.move(store.root.resolve(lost), directory.resolve("lost"));
+
+            init(broker);
+
+            await().untilAsserted(
+                            () -> assertThat(status(broker).getError()).contains("are missing", lost + "/packs/"));
+            RestorePlan plan = broker.broker
+                    .tieredStorage()
+                    .planRestore(Caller.BROKER, new RestoreRequest("", null, null, false, false));
+            assertThat(plan.damage()).singleElement().asString().contains("orders", "offsets 0 to 0", lost);
+            assertThat(plan.warnings()).singleElement().asString().contains("only verified");
         }
     }
 }

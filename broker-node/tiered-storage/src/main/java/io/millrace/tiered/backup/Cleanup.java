@@ -9,6 +9,7 @@ import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.storage.PackId;
 import io.millrace.tiered.gc.CollectionRules;
 import io.millrace.tiered.gc.GarbageCollector;
 import io.millrace.tiered.gc.PackSurvey;
@@ -41,8 +42,17 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
     void run() {
         Repository repository = ownership().writable();
         long keptLast = term.state().oldestKept();
+        long written = status.newestNumber();
         List<ManifestId> points = ownership().checkedManifests(repository, keptLast);
         status.locks(repository);
+        if (points.stream().allMatch(point -> point.number() < written)) {
+            // An idle cluster would take no other one.
+            LOG.warn(
+                    "Restore point {} is missing in repository {}; the next backup replaces it",
+                    written,
+                    repository.id());
+            backups.forgetSnapshots();
+        }
         if (points.isEmpty()) {
             return;
         }
@@ -64,20 +74,20 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
         if (oldest != null) {
             collect(repository, repository.manifest(oldest));
         }
-        requireNoLoss(repository, survey);
+        requireNoLoss(survey);
     }
 
-    private static void requireNoLoss(Repository repository, PackSurvey survey) {
+    private void requireNoLoss(PackSurvey survey) {
         if (!survey.lost().isEmpty()) {
+            PackId first = survey.lost().get(0);
             throw Faults.failed(
                     ErrorCode.CORRUPT,
                     Repositories.RESOURCE,
                     "Packs of the newest restore point are missing or truncated: "
                             + survey.lost().size() + ", such as "
-                            + repository.packKey(
-                                    Repositories.objectId(survey.lost().get(0)))
-                            + ". Records that are still local are uploaded again. To list the others, run:"
-                            + " millrace verify");
+                            + services.repositories().get(first.repository()).packKey(Repositories.objectId(first))
+                            + ". Records that are still local are uploaded again. To list the affected records, run:"
+                            + " millrace backup restore --dry-run");
         }
     }
 
@@ -142,7 +152,7 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
             PackSurvey survey = survey(repository, point, 0);
             if (survey.erased().isEmpty()) {
                 backups.vacate(survey.vacated());
-                requireNoLoss(repository, survey); // an earlier restore point may still have those records
+                requireNoLoss(survey); // an earlier restore point may still have those records
                 break;
             }
             stalls = survey.erased().size() < fewest ? 0 : stalls + 1;

@@ -79,6 +79,11 @@ final class StatusBoard {
         currentAtMillis = point.timeMillis();
     }
 
+    /** Returns the number of the newest restore point; 0: there is none. */
+    synchronized long newestNumber() {
+        return known.getNewest().getNumber();
+    }
+
     synchronized void unchanged(long asOfMillis) {
         currentAtMillis = asOfMillis;
     }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param liveBytes that the restore point names in the cluster's own repository
  * @param deadBytes the other bytes of the packs there
  * @param erased packs that the restore point names, and that may contain erased records
- * @param lost packs that it names, and that are missing or too short. Their local blocks can be uploaded again
+ * @param lost packs that it names in any repository, and that are missing or too short. Their local blocks can be uploaded again
  * @param others packs of other repositories, and then old ones that are less than half live
  * @param clean the topics of pending erasures that no pack in {@code erased} concerns
  */
@@ -54,8 +54,9 @@ public record PackSurvey(
             ErasedTopics erasures,
             Function<UUID, @Nullable Topic> topics,
             Runnable check) {
-        /** Blocks. */
+        /** Blocks. Fails unless all snapshots of the restore point can be read. */
         public PackSurvey survey(Manifest newest) {
+            newest.metadata().forEach(repository::readPart);
             PackUsage usage = PackUsage.read(repository, newest, check);
             Map<UUID, Long> pending = new HashMap<>();
             erasures.pending().forEach((topic, erasure) -> {
@@ -88,19 +89,38 @@ public record PackSurvey(
                     sparse.add(pack);
                 }
             }
+            newest.repositories().forEach((other, id) -> {
+                if (other != number) {
+                    find(new Repository(repository.store(), id), other, usage);
+                }
+            });
             Stream<PackId> foreign = usage.packs().stream()
-                    .filter(pack -> pack.repository() != number)
+                    .filter(pack -> pack.repository() != number && usage.isFound(pack))
                     .sorted(Comparator.comparingLong(PackId::backup).reversed());
             return new PackSurvey(
                     liveBytes,
                     allBytes - liveBytes,
                     erased,
                     usage.packs().stream()
-                            .filter(pack -> pack.repository() == number && !usage.isFound(pack))
+                            .filter(pack -> !usage.isFound(pack))
                             .limit(MAX_PACKS)
                             .toList(),
                     Stream.concat(foreign, sparse.stream()).limit(MAX_PACKS).toList(),
                     List.copyOf(clean));
+        }
+
+        /** Notes which packs another repository has. It may have been deleted too early. */
+        private void find(Repository other, int otherNumber, PackUsage usage) {
+            if (other.exists()) {
+                other.packs().filter(Repository.Listed::complete).forEach(listed -> {
+                    check.run();
+                    PackUsage.Live live = usage.of(new PackId(
+                            otherNumber, listed.id().number(), listed.id().random()));
+                    if (live != null) {
+                        live.found(listed.size());
+                    }
+                });
+            }
         }
 
         /**
