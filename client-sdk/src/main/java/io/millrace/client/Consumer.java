@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * if one cannot be read, {@link #poll} keeps throwing until the caller seeks past it.
  */
 public final class Consumer implements AutoCloseable {
+    final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
     private final ClusterView cluster;
     private final ConsumerConfig config;
     private final Positions positions;
@@ -499,5 +501,6 @@ public final class Consumer implements AutoCloseable {
     public void close() {
         leave();
         session.close();
+        closed.complete(null);
     }
 }

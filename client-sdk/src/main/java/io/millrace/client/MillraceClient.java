@@ -1,6 +1,5 @@
 package io.millrace.client;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.client.cluster.Backoff;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.Routing;
@@ -12,13 +11,11 @@ import io.millrace.time.Time;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
@@ -48,13 +45,7 @@ public final class MillraceClient implements AutoCloseable {
     private final UnaryCalls calls;
     private final Members members;
     private final AtomicWrites atomicWrites;
-    private final ReentrantLock lock = new ReentrantLock();
-
-    @GuardedBy("lock")
-    private final List<AutoCloseable> opened = new ArrayList<>();
-
-    @GuardedBy("lock")
-    private boolean closed;
+    private final OpenResources resources = new OpenResources();
 
     MillraceClient(ClientConfig config, Time time, List<Interceptor> interceptors) {
         this(
@@ -125,14 +116,16 @@ public final class MillraceClient implements AutoCloseable {
     }
 
     public Producer newProducer(ProducerConfig settings) {
-        return register(new Producer(
+        Producer producer = new Producer(
                 cluster,
                 settings,
                 interceptors,
                 time,
                 random,
                 background,
-                name + "-producer-" + producers.incrementAndGet()));
+                name + "-producer-" + producers.incrementAndGet());
+        resources.add(producer::close, producer.closed);
+        return producer;
     }
 
     /** Starts building a conditional, all-or-nothing write. */
@@ -181,7 +174,9 @@ public final class MillraceClient implements AutoCloseable {
     }
 
     public Consumer newConsumer(ConsumerConfig settings) {
-        return register(reader(settings));
+        Consumer consumer = reader(settings);
+        resources.add(consumer::close, consumer.closed);
+        return consumer;
     }
 
     /** Returns a consumer that the caller must close; {@link #close} does not close it. */
@@ -231,21 +226,8 @@ public final class MillraceClient implements AutoCloseable {
         return name + "-subscription-" + subscriptions.incrementAndGet();
     }
 
-    /**
-     * Registers a resource that {@link #close} closes. If the client is closed already, closes the resource at once.
-     */
-    <C extends AutoCloseable> C register(C made) {
-        lock.lock();
-        try {
-            if (!closed) {
-                opened.add(made);
-                return made;
-            }
-        } finally {
-            lock.unlock();
-        }
-        closeQuietly(made);
-        throw new IllegalStateException("the client is closed");
+    OpenResources resources() {
+        return resources;
     }
 
     /** Returns the admin API for topics and the cluster. */
@@ -322,30 +304,8 @@ public final class MillraceClient implements AutoCloseable {
      */
     @Override
     public void close() {
-        List<AutoCloseable> all;
-        lock.lock();
-        try {
-            closed = true;
-            all = new ArrayList<>(opened);
-            opened.clear();
-        } finally {
-            lock.unlock();
-        }
-        Collections.reverse(all);
-        all.forEach(MillraceClient::closeQuietly);
+        resources.close();
         background.shutdownNow();
         connections.close();
-    }
-
-    private static void closeQuietly(AutoCloseable each) {
-        if (each instanceof Producer producer) {
-            producer.close();
-        } else if (each instanceof Consumer consumer) {
-            consumer.close();
-        } else if (each instanceof Subscription subscription) {
-            subscription.close();
-        } else if (each instanceof QueueWorker worker) {
-            worker.close();
-        }
     }
 }

@@ -36,6 +36,7 @@ import org.slf4j.LoggerFactory;
 public final class Producer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Producer.class);
 
+    final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
     private final RecordSender sender;
     private final InstantSource clock;
     private final Duration deliveryTimeout;
@@ -170,6 +171,8 @@ public final class Producer implements AutoCloseable {
             sender.close(timeout.toNanos());
         } catch (FaultException e) {
             throw Failures.of(e);
+        } finally {
+            closed.complete(null);
         }
     }
 

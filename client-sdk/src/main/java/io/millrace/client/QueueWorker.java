@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * across all workers and even after failures and crashes.
  */
 public final class QueueWorker implements AutoCloseable {
+    final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
     private final JobLoop loop;
 
     QueueWorker(JobLoop loop) {
@@ -56,6 +57,7 @@ public final class QueueWorker implements AutoCloseable {
     @Override
     public void close() {
         loop.drain();
+        closed.complete(null);
     }
 
     void fail(Fault why) {

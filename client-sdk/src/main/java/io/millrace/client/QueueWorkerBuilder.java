@@ -127,7 +127,8 @@ public final class QueueWorkerBuilder {
                 client.random(),
                 handlers,
                 name + "-queue");
-        QueueWorker worker = client.register(new QueueWorker(loop));
+        QueueWorker worker = new QueueWorker(loop);
+        client.resources().add(worker::close, worker.closed);
         loop.start();
         return worker;
     }

@@ -32,7 +32,7 @@ public final class Subscription implements AutoCloseable {
     private final List<Thread> workers;
     private final Runnable afterwards;
     private final Thread reader;
-    private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+    final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
     private volatile boolean closing;
 
     /** @param afterwards runs when all handlers have ended */

@@ -270,7 +270,8 @@ public final class SubscriptionBuilder {
         try {
             Subscription subscription = prepare(reader, work, afterwards);
             subscription.start();
-            return client.register(subscription);
+            client.resources().add(subscription::close, subscription.ended);
+            return subscription;
         } catch (RuntimeException e) {
             reader.close();
             throw e;
