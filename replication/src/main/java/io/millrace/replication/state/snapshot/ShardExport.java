@@ -110,9 +110,9 @@ public record ShardExport(Rows view, Map<Integer, List<ExtentRow>> uploaded) {
         shard.getShardBuilder().setTimeMicros(ShardRow.timeMicros(view));
         visitor.accept(new Section(shard.build()));
         for (Partition partition : partitions(view)) {
+            List<SnapshotEntry.Block> blocks = blocks(partition);
             visitor.accept(new Section(
-                    PartitionEntries.first(partition),
-                    out -> PartitionEntries.rest(view, partition, blocks(partition), out)));
+                    PartitionEntries.first(partition), out -> PartitionEntries.rest(view, partition, blocks, out)));
         }
         for (Group group : groups()) {
             visitor.accept(new Section(GroupEntries.export(view, group)));
