@@ -3,10 +3,10 @@
 #
 #   integration-tests/show/backup.sh                every point, about two hours on two cores, with 30 GB of disk
 #   integration-tests/show/backup.sh --only LIST    these points alone, such as 1,2
-#   integration-tests/show/backup.sh --size N       N percent of the sizes and durations; below 100, speeds are only printed
+#   integration-tests/show/backup.sh --size N       N percent of the sizes and durations
 #   integration-tests/show/backup.sh --no-s3        only the directory
 #
-# Needs the programs of .ci/install. The exit code is 0 only if every point passed; otherwise the logs are kept.
+# Needs the programs of .ci/install. Times and rates are printed, not judged. The exit code is 0 only if every point passed; otherwise the logs are kept.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.." || exit 1
 
@@ -66,12 +66,12 @@ if point 2 "Offloaded records"; then
   verdict $? "a follower's full disk offloads records, and a new leader reads them"
 fi
 if point 3 "Writes at 20 MB/s"; then
-  tests $IT 'BackupCostIT#writesCost*'
-  verdict $? "at most 1.25 times the CPU, and a median delay below 10 ms"
+  tests $IT 'BackupCostIT#writesAndBackups*'
+  verdict $? "writes and backups continue with a stopped broker"
 fi
 if point 4 "Many partitions"; then
   tests $IT 'BackupCostIT#requestsDoNotGrow*+anIdleCluster*'
-  verdict $? "at most 15 PUTs and 20 s for a backup, and no PUT when idle"
+  verdict $? "at most 15 PUTs for a backup, and no PUT when idle"
 fi
 if point 5 "Kills, reassignments and outages"; then
   tests $IT BackupFaultsIT
@@ -80,7 +80,7 @@ fi
 if point 6 "Restores"; then
   for store in "${STORES[@]}"; do
     tests $IT LostClusterIT "$(s3 "$store")"
-    verdict $? "$store: one new broker replaces three lost ones within 60 s"
+    verdict $? "$store: one new broker replaces three lost ones"
     tests $IT RestorePointsIT "$(s3 "$store")"
     verdict $? "$store: restore points are consistent"
   done

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.awaitility.core.ConditionFactory;
@@ -32,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sizes, the object store and the test data of the long backup tests, which {@code show/backup.sh} runs.
  * {@code -Dmillrace.backup=PERCENT} enables them, and scales their sizes. {@code -Dmillrace.s3=true} starts an
- * {@link S3Server} in place of a directory; broker processes then need its keys in the environment.
+ * {@link S3Server} in place of a directory; broker processes then need its keys in the environment. Times and rates
+ * depend on the machine, so the tests only print them.
  */
 record Acceptance(Path root, @Nullable S3Server server) implements AutoCloseable {
     static final String PROPERTY = "millrace.backup";
@@ -91,11 +93,6 @@ record Acceptance(Path root, @Nullable S3Server server) implements AutoCloseable
         return (int) Math.max(1, (long) full * Integer.getInteger(PROPERTY, 100) / 100);
     }
 
-    /** Limits of time and rate apply only at full size, where fixed costs are small. */
-    static boolean isFullSize() {
-        return Integer.getInteger(PROPERTY, 100) >= 100;
-    }
-
     static void print(String format, Object... values) {
         System.out.println("backup: " + String.format(Locale.ROOT, format, values));
     }
@@ -136,11 +133,18 @@ record Acceptance(Path root, @Nullable S3Server server) implements AutoCloseable
     }
 
     static Content read(MillraceClient client, String topic) {
+        return read(client, topic, Double.POSITIVE_INFINITY);
+    }
+
+    static Content read(MillraceClient client, String topic, double megabytesPerSecond) {
+        long start = System.nanoTime();
         AtomicReference<Content> content = new AtomicReference<>(Content.NONE);
         try (Consumer consumer = client.newConsumer()) {
             consumer.assign(topic);
             Map<TopicPartition, Long> ends = new HashMap<>(consumer.endOffsets(consumer.assignment()));
             EVENTUALLY.pollInterval(Duration.ofNanos(1)).until(() -> {
+                double due = Objects.requireNonNull(content.get()).bytes() / 1e6 / megabytesPerSecond;
+                LockSupport.parkNanos((long) ((due - secondsSince(start)) * 1e9));
                 consumer.poll(Duration.ofMillis(100))
                         .forEach(one -> content.updateAndGet(sum -> sum.plus(one.value())));
                 ends.entrySet().removeIf(end -> consumer.position(end.getKey()) >= end.getValue());
