@@ -28,7 +28,11 @@ public final class MemoryPacks implements BlockSource {
     public record Pack(PackId id, ByteBuffer bytes, List<NewBlock> blocks) {}
 
     public Pack pack(long backup, List<BuiltBlock> built) {
-        PackId id = new PackId(1, backup, --lastRandom);
+        return pack(1, backup, built);
+    }
+
+    public Pack pack(int repository, long backup, List<BuiltBlock> built) {
+        PackId id = new PackId(repository, backup, --lastRandom);
         ByteBuffer bytes = ByteBuffer.allocate(
                 built.stream().mapToInt(block -> block.bytes().remaining()).sum());
         List<NewBlock> blocks = new ArrayList<>();

@@ -11,6 +11,7 @@ import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.tiered.gc.CollectionRules;
 import io.millrace.tiered.repository.Repositories;
 import java.util.List;
 import java.util.UUID;
@@ -20,9 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Makes sure that the cluster has a repository, and is its only writer. Thread safe; calls block.
  *
- * <p>A fenced cluster locks what it has written, because the other writer would collect it. Clones have the same cluster
- * id, so a lock is identified by its random part: the cluster's last token, and once the cluster has a new repository,
- * a part of that id.
+ * <p>A fenced cluster locks what it has written, because the other writer would collect it.
  */
 record RepositoryOwnership(BackupServices services, MetadataTerm term) {
     private static final Logger LOG = LoggerFactory.getLogger(RepositoryOwnership.class);
@@ -60,7 +59,7 @@ record RepositoryOwnership(BackupServices services, MetadataTerm term) {
         new BrokerCalls(services, term).probe(id);
         boolean locks = before.isFenced() && current(before).exists();
         if (locks) {
-            lock(before, new ObjectId(before.lastNumber(), id.getLeastSignificantBits()));
+            lock(before, CollectionRules.copyLock(before, id));
         }
         term.change(BackupCommand.newBuilder()
                 .setPutRepository(BackupCommand.PutRepository.newBuilder()
@@ -69,7 +68,7 @@ record RepositoryOwnership(BackupServices services, MetadataTerm term) {
         LOG.info(
                 "Backups are written to repository {} in {}", id, repositories().url());
         if (locks) {
-            current(before).delete(current(before).lockKey(fenceLock(before)));
+            current(before).delete(current(before).lockKey(CollectionRules.fenceLock(before)));
         }
     }
 
@@ -101,16 +100,10 @@ record RepositoryOwnership(BackupServices services, MetadataTerm term) {
     /** Writes the lock of a fenced cluster, unless it exists. */
     void lockIfFenced() {
         BackupState state = term.state();
-        if (state.isFenced() && !current(state).lockIds().contains(fenceLock(state))) {
-            lock(state, fenceLock(state));
+        ObjectId lock = CollectionRules.fenceLock(state);
+        if (state.isFenced() && !current(state).lockIds().contains(lock)) {
+            lock(state, lock);
         }
-    }
-
-    private static ObjectId fenceLock(BackupState state) {
-        List<BackupState.Begun> begun = state.begun();
-        return new ObjectId(
-                state.lastNumber(),
-                begun.isEmpty() ? 0 : begun.get(begun.size() - 1).token());
     }
 
     private void lock(BackupState state, ObjectId id) {
@@ -119,15 +112,15 @@ record RepositoryOwnership(BackupServices services, MetadataTerm term) {
 
     /** Deletes the cluster's locks in former repositories that its oldest restore point no longer uses. */
     void unlockUnused(Manifest oldest) {
-        List<UUID> all = term.state().repositories();
-        for (UUID id : all) {
+        BackupState state = term.state();
+        for (UUID id : state.repositories()) {
             Repository former = repositories().get(id);
             if (oldest.repositories().containsValue(former.id())) {
                 continue;
             }
             try {
                 for (ObjectId lock : former.lockIds()) {
-                    if (all.stream().anyMatch(own -> own.getLeastSignificantBits() == lock.random())) {
+                    if (CollectionRules.isCopyLock(state, lock)) {
                         former.delete(former.lockKey(lock));
                     }
                 }

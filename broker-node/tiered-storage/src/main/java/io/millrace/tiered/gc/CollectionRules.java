@@ -1,12 +1,14 @@
 package io.millrace.tiered.gc;
 
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.ObjectId;
 import java.util.Comparator;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Decides what garbage collection deletes, and which packs are worth rewriting. Pure. */
+/** Decides what garbage collection deletes, what locks keep, and which packs are worth rewriting. Pure. */
 public final class CollectionRules {
     /** About the bytes that a block takes in the index of its pack. */
     private static final int INDEX_BYTES_PER_BLOCK = 96;
@@ -34,6 +36,26 @@ public final class CollectionRules {
      */
     public static boolean isCollectable(ObjectId object, long oldestKept, List<ObjectId> locks) {
         return object.number() < oldestKept && locks.stream().allMatch(lock -> lock.number() < object.number());
+    }
+
+    /**
+     * Returns the lock by which a fenced cluster keeps all that it has written. Clones have the same cluster id, so it is
+     * identified by the cluster's last token.
+     */
+    public static ObjectId fenceLock(BackupState state) {
+        List<BackupState.Begun> begun = state.begun();
+        long token = begun.isEmpty() ? 0 : begun.get(begun.size() - 1).token();
+        return new ObjectId(state.lastNumber(), token);
+    }
+
+    /** Returns the lock that replaces that of the fence while the cluster copies its data to a new repository. */
+    public static ObjectId copyLock(BackupState state, UUID newRepository) {
+        return new ObjectId(state.lastNumber(), newRepository.getLeastSignificantBits());
+    }
+
+    /** Whether a lock is a {@link #copyLock} of this cluster. */
+    public static boolean isCopyLock(BackupState state, ObjectId lock) {
+        return state.repositories().stream().anyMatch(own -> own.getLeastSignificantBits() == lock.random());
     }
 
     /** Whether less than half of a pack is in use. */

@@ -2,6 +2,7 @@ package io.millrace.tiered.model;
 
 import static io.millrace.replication.tier.BlockInvariants.require;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.ReadBatches;
 import io.millrace.replication.ShardRig;
@@ -51,14 +52,17 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Backs up three real shards while clients write, and while clocks drift, writers and uploads stall, leaders change and
- * partitions move. The metadata, and the order of the steps of backups and garbage collection, are modelled. A failure begins with its
- * invariant:
+ * Backs up three real shards while clients write, and while clocks drift, writers and uploads stall, leaders change,
+ * partitions move, requests to the store fail and a clone of the cluster runs. The order of the steps of backups and
+ * garbage collection is modelled. A failure begins with its invariant:
  *
  * <ul>
  *   <li>CAUSE: a restore point contains the cause of each of its records, and a version of each partition.
  *   <li>CONTENT: shards and restore points have exactly the records that were written, and not trimmed or erased.
- *   <li>DELETED, LOCKED: no row, kept restore point or restored cluster names a deleted pack.
+ *   <li>DELETED, LOCKED, CLONE: no row or kept restore point, restored cluster, or clone names a deleted pack.
+ *   <li>TWO_WRITERS: of a cluster and its clone, at most one completes a backup that began after one of the other.
+ *   <li>FENCED: only a restore point of another cluster fences a cluster.
+ *   <li>OUTAGE: a failed request causes a retriable error.
  *   <li>ERASED: no block that a shard uses has an erased record.
  *   <li>Those of {@link BlockInvariants}.
  * </ul>
@@ -72,7 +76,7 @@ final class BackupModel {
     private static final long LEAD_NANOS = 20_000_000;
 
     final Random random;
-    final ModelStore store = new ModelStore();
+    final ModelStore store;
 
     /** True time. */
     long now;
@@ -93,8 +97,9 @@ final class BackupModel {
     private final List<BooleanSupplier> tasks = new ArrayList<>();
 
     private final List<Backup> backups = new ArrayList<>();
+    private final ModelCluster cluster;
+    private @Nullable ModelClone clone;
     private long lastNumber;
-    private long lastBackup;
     private boolean isMoving;
     private int restorePoints;
     private int moves;
@@ -103,7 +108,7 @@ final class BackupModel {
     private record Place(PartitionId partition, long offset) {}
 
     /** What a run has achieved. */
-    record Progress(int restorePoints, int moves, int blockChanges, int deletedPacks) {}
+    record Progress(int restorePoints, int moves, int blockChanges, int deletedPacks, int failedRequests, boolean wasFenced, boolean wasCloneFenced) {}
 
     /** A shard and the clock of its leader. */
     final class Node {
@@ -119,7 +124,7 @@ final class BackupModel {
             rig = new SteppedShard(
                     id, time, result -> blockChanges += result instanceof BlocksChanged blocks ? blocks.changed() : 0);
             rig.lead(0);
-            rig.shard.offloaded().readFrom(() -> store.packs);
+            rig.shard.offloaded().readFrom(store::blocks);
             rig.afterEntry(() -> noteRecords(rig));
         }
 
@@ -144,6 +149,8 @@ final class BackupModel {
 
     private BackupModel(long seed) {
         random = new Random(new SplittableRandom(seed).nextLong());
+        store = new ModelStore(random);
+        cluster = new ModelCluster(store, random);
         IntStream.rangeClosed(1, SHARDS).forEach(id -> nodes.add(new Node(id)));
         for (int i = 0; i < PARTITIONS; i++) {
             PartitionId id = new PartitionId(new UUID(1, 1), i);
@@ -161,7 +168,18 @@ final class BackupModel {
             model.step();
         }
         model.partitions.forEach(model::checkRecords);
-        return new Progress(model.restorePoints, model.moves, model.blockChanges, model.store.deletedPacks);
+        return model.progress();
+    }
+
+    private Progress progress() {
+        return new Progress(
+                restorePoints,
+                moves,
+                blockChanges,
+                cluster.deletedPacks,
+                store.failedRequests,
+                cluster.wasFenced(),
+                clone != null && clone.cluster.wasFenced());
     }
 
     /** Returns the violation in a run; empty if there is none. */
@@ -191,10 +209,37 @@ final class BackupModel {
         } else {
             disturb(node, pick(partitions));
         }
-        if (backups.isEmpty()
+        coordinate();
+    }
+
+    private void coordinate() {
+        if (cluster.state().isFenced()) {
+            if (random.nextInt(30) == 0) {
+                attempt(cluster::recover);
+            }
+        } else if (backups.isEmpty()
                 || (random.nextInt(100) == 0 && now > backups.get(backups.size() - 1).instant + LEAD_NANOS / 2)) {
-            backups.add(new Backup()); // a new coordinator does not wait for the backup of its predecessor
+            // A new coordinator does not wait for the backup of its predecessor.
+            attempt(() -> backups.add(new Backup(cluster.begin())));
         }
+        ModelClone running = clone;
+        if (running != null && random.nextInt(150) == 0) {
+            attempt(() -> inOrder(running.next()));
+        }
+        if (random.nextInt(200) == 0) {
+            attempt(store::completeLateWrite);
+        }
+    }
+
+    /** Returns false if the work has failed. */
+    @CanIgnoreReturnValue
+    private boolean attempt(Runnable work) {
+        boolean isDone = store.attempt(work);
+        cluster.check();
+        if (clone != null) {
+            clone.check();
+        }
+        return isDone;
     }
 
     private void write(Node node) {
@@ -219,16 +264,18 @@ final class BackupModel {
     private void disturb(Node node, PartitionId id) {
         Node owner = owner(id);
         Partition partition = owner.shard().table().get(id);
-        int choice = random.nextInt(30);
+        int choice = random.nextInt(31);
         if (choice == 0) {
             node.rig.elect(random.nextInt(3));
             node.rig.lead(0);
         } else if (choice < 3) {
             node.stalledUntilStep = steps + random.nextInt(100);
         } else if (choice < 8) {
-            inOrder(store.collection(random));
+            inOrder(cluster.collection());
         } else if (choice == 8) {
-            inOrder(store.restore(random));
+            inOrder(cluster.restore());
+        } else if (choice == 30) {
+            store.beginOutage();
         } else if (partition == null) {
             return;
         } else if (choice < 11) {
@@ -253,13 +300,7 @@ final class BackupModel {
 
     private void inOrder(List<Runnable> actions) {
         Iterator<Runnable> next = actions.iterator();
-        tasks.add(() -> {
-            if (next.hasNext()) {
-                next.next().run();
-                store.check();
-            }
-            return next.hasNext();
-        });
+        tasks.add(() -> next.hasNext() && attempt(next.next()) && next.hasNext());
     }
 
     private void move(PartitionId id, Node source, Node target) {
@@ -302,7 +343,12 @@ final class BackupModel {
             node.rig.execute(new DropBlocks(uploaded(node, partition).stream()
                     .filter(block -> block.baseOffset() < partition.logStart())
                     .toList()));
-            var unused = node.rig.erase(partition.id(), key);
+            Runnable sweep = () -> {
+                var unused = node.rig.erase(partition.id(), key);
+            };
+            if (!store.attempt(sweep)) {
+                sweep.run();
+            }
             erased.add(key);
         }
     }
@@ -336,7 +382,7 @@ final class BackupModel {
     }
 
     private final class Backup {
-        private final long number = ++lastBackup;
+        private final ModelCluster.Backup begun;
         private final long instant = now + LEAD_NANOS;
 
         /** The owners at the instant. */
@@ -345,9 +391,10 @@ final class BackupModel {
         private final Map<Node, ModelUpload> uploads = new LinkedHashMap<>();
         private int running = SHARDS;
 
-        Backup() {
+        Backup(ModelCluster.Backup begun) {
+            this.begun = begun;
             for (Node node : nodes) {
-                ModelUpload upload = new ModelUpload(BackupModel.this, node, number, instant);
+                ModelUpload upload = new ModelUpload(BackupModel.this, node, begun, instant);
                 uploads.put(node, upload);
                 tasks.add(() -> upload.step() || ended());
             }
@@ -358,9 +405,18 @@ final class BackupModel {
                 backups.remove(this);
                 if (uploads.values().stream().allMatch(upload -> upload.isOnTime)) {
                     complete();
+                    cloneSometimes();
                 }
             }
             return false;
+        }
+
+        /** Copies the data directories between two backups. */
+        private void cloneSometimes() {
+            if (clone == null && begun.number() == cluster.state().lastNumber() && random.nextBoolean()) {
+                List<PackId> used = nodes.stream().flatMap(node -> packs(node).stream()).toList();
+                clone = new ModelClone(cluster, used, store, random);
+            }
         }
 
         private void complete() {
@@ -388,9 +444,7 @@ final class BackupModel {
                     require("CAUSE", cause == null || cause.offset() < ends.getOrDefault(cause.partition(), 0L), key);
                 }
             });
-            store.putManifest(number, named);
-            store.check();
-            restorePoints++;
+            restorePoints += attempt(() -> cluster.putManifest(begun, named)) ? 1 : 0;
         }
     }
 
@@ -406,6 +460,15 @@ final class BackupModel {
                                 .map(BackupModel::key)
                                 .toList()));
             }
+        }
+    }
+
+    private static List<PackId> packs(Node node) {
+        try (PartitionIndex.View view = node.rig.index.view()) {
+            return PartitionRow.all(view).stream()
+                    .flatMap(partition -> BlockRows.all(view, partition).stream())
+                    .map(block -> block.location().pack())
+                    .toList();
         }
     }
 

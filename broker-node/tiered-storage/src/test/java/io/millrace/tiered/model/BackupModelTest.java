@@ -16,10 +16,12 @@ class BackupModelTest {
 
     @Test
     void theModelMakesProgress() {
-        List<Progress> runs = LongStream.range(0, 10).mapToObj(BackupModel::run).toList();
+        List<Progress> runs = LongStream.range(0, 20).mapToObj(BackupModel::run).toList();
         assertThat(runs.stream().mapToInt(Progress::restorePoints).sum()).isGreaterThan(20);
         assertThat(runs.stream().mapToInt(Progress::moves).sum()).isGreaterThan(5);
         assertThat(runs.stream().mapToInt(Progress::blockChanges).sum()).isGreaterThan(500);
         assertThat(runs.stream().mapToInt(Progress::deletedPacks).sum()).isGreaterThan(20);
+        assertThat(runs.stream().mapToInt(Progress::failedRequests).sum()).isGreaterThan(100);
+        assertThat(runs).anyMatch(Progress::wasFenced).anyMatch(Progress::wasCloneFenced);
     }
 }

@@ -26,6 +26,10 @@ class BackupRulesTest {
                 "fenced partitions are saved | CAUSE | state/snapshot/ShardExport | ReassignmentRow.get(view).isInCutover() | false",
                 "number of the backup | DELETED | state/command/TieringCommands | command.backup() != last | false",
                 "lock | LOCKED | gc/CollectionRules | lock.number() < object.number() | true",
+                "an unknown token fences | TWO_WRITERS | backup/BackupState | && !begun.contains(manifest) | && false",
+                "a known number is not enough | TWO_WRITERS | backup/BackupState | !begun.contains(manifest) | manifest.number() > lastNumber()",
+                "the metadata decides on a fence | FENCED | backup/BackupState | !isForeign(manifest) | false",
+                "a fenced cluster locks | CLONE | gc/CollectionRules | state.lastNumber(), token | 0, token",
                 "digest | ERASED | state/command/BlockChanges | ExtentRows.digest(extents) != uploaded.seen() | false",
                 "a replacement drops blocks | ERASED | state/row/BlockRows | block -> dropUploaded(rows, block) | block -> {}",
                 "last stable offset | STABLE | state/command/BlockChanges | block.lastOffset() >= partition.lastStableOffset() | false"
@@ -33,9 +37,11 @@ class BackupRulesTest {
     void aSeedFailsWithout(
             String rule, String violation, String type, String text, String replacement, @TempDir Path directory)
             throws Exception {
-        String sources = type.startsWith("gc/")
-                ? "src/main/java/io/millrace/tiered/"
-                : "../../replication/src/main/java/io/millrace/replication/";
+        String sources = switch (type.substring(0, type.indexOf('/'))) {
+            case "gc" -> "src/main/java/io/millrace/tiered/";
+            case "backup" -> "../metadata/src/main/java/io/millrace/broker/metadata/";
+            default -> "../../replication/src/main/java/io/millrace/replication/";
+        };
         String file = sources + type + ".java";
         try (Mutant mutant = Mutant.compile(List.of(new Mutant.Edit(file, text, replacement)), directory)) {
             long seed = 0;

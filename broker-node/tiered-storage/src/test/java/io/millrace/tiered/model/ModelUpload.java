@@ -33,6 +33,7 @@ final class ModelUpload {
 
     private final BackupModel world;
     private final BackupModel.Node node;
+    private final int repository;
     private final long backup;
     private final Deque<Runnable> steps = new ArrayDeque<>();
     private CompletableFuture<?> call = CompletableFuture.completedFuture(null);
@@ -41,10 +42,11 @@ final class ModelUpload {
     private int pausedUntilStep;
 
     /** @param instant true time of the snapshots */
-    ModelUpload(BackupModel world, BackupModel.Node node, long backup, long instant) {
+    ModelUpload(BackupModel world, BackupModel.Node node, ModelCluster.Backup begun, long instant) {
         this.world = world;
         this.node = node;
-        this.backup = backup;
+        this.repository = begun.repository();
+        this.backup = begun.number();
         long sentNanos = world.now;
         steps.add(() -> clockNanos = node.time().getAsLong());
         steps.add(() -> {
@@ -59,8 +61,7 @@ final class ModelUpload {
             return true;
         }
         if (call.isCompletedExceptionally()) {
-            isOnTime = false;
-            steps.clear();
+            fail();
         }
         if (steps.isEmpty()) {
             if (snapshot != null) {
@@ -68,11 +69,18 @@ final class ModelUpload {
             }
             return false;
         }
-        steps.remove().run();
+        if (!world.store.attempt(steps.remove())) {
+            fail();
+        }
         if (world.random.nextInt(40) == 0) {
             pausedUntilStep = world.steps + world.random.nextInt(snapshot == null ? 300 : 1_500);
         }
         return true;
+    }
+
+    private void fail() {
+        isOnTime = false;
+        steps.clear();
     }
 
     private void take(long earliestNanos, long latestNanos) {
@@ -93,6 +101,9 @@ final class ModelUpload {
             if (!named.isEmpty() && world.random.nextInt(3) == 0) {
                 replacements.add(BlockPlans.copy(rows, partition, named.get(world.random.nextInt(named.size()))));
             }
+            named.stream()
+                    .filter(block -> block.location().pack().repository() != repository)
+                    .forEach(block -> replacements.add(BlockPlans.copy(rows, partition, block)));
             MemoryPacks.Pack pack =
                     pack(taken, MemoryPacks.plans(rows, partition, world.random.nextBoolean() ? 0 : Long.MAX_VALUE));
             uploaded.put(
@@ -115,13 +126,14 @@ final class ModelUpload {
 
     private MemoryPacks.Pack pack(ShardSnapshot taken, List<BlockPlan> plans) {
         return world.store.packs.pack(
+                repository,
                 backup,
                 plans.stream().flatMap(plan -> taken.read(plan).stream()).toList());
     }
 
     private void store(MemoryPacks.Pack pack) {
         if (!pack.blocks().isEmpty()) {
-            steps.add(() -> world.store.packs.put(pack));
+            steps.add(() -> world.store.write(() -> world.store.packs.put(pack)));
             steps.add(() -> call = node.shard()
                     .execute(new CommitBlocks(backup, pack.blocks()), 0)
                     .thenAccept(outcome -> outcome.orThrow("")));
