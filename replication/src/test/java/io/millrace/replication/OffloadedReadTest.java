@@ -61,7 +61,7 @@ final class OffloadedReadTest {
     OffloadedReadTest(@TempDir Path directory) {
         rig = new ShardRig(directory).withPartitions(P0, P1);
         shard = rig.shard;
-        shard.offloaded().readFrom(() -> store);
+        shard.blockLoader().readFrom(() -> store);
     }
 
     @AfterEach
@@ -75,7 +75,7 @@ final class OffloadedReadTest {
         append(P0);
         List<ReadBatches> before = allReads();
 
-        shard.blocks().evict(List.of(blocks.get(0), blocks.get(1), blocks.get(3)));
+        shard.blockCommands().evict(List.of(blocks.get(0), blocks.get(1), blocks.get(3)));
         store.loaded.addAll(blocks);
 
         List<ReadBatches> after = allReads();
@@ -88,9 +88,9 @@ final class OffloadedReadTest {
         assertThat(after)
                 .extracting(ReadBatches::withheldBytes)
                 .isEqualTo(before.stream().map(ReadBatches::withheldBytes).toList());
-        assertThat(shard.tiers().firstLocal(P0)).isEqualTo(10);
-        assertThat(shard.tiers().lastUploaded(P0)).isEqualTo(19);
-        assertThat(shard.tiers().lastUploaded(P1)).isEqualTo(-1);
+        assertThat(shard.blockIndex().firstLocal(P0)).isEqualTo(10);
+        assertThat(shard.blockIndex().lastUploaded(P0)).isEqualTo(19);
+        assertThat(shard.blockIndex().lastUploaded(P1)).isEqualTo(-1);
     }
 
     private List<ReadBatches> allReads() {
@@ -105,7 +105,7 @@ final class OffloadedReadTest {
 
     @Test
     void aReadDoesNotWaitForABlockAndEndsBeforeOneThatIsNotLoaded() {
-        shard.blocks().evict(List.of(upload(P0), upload(P0)));
+        shard.blockCommands().evict(List.of(upload(P0), upload(P0)));
 
         FaultException first = failure(() -> shard.read(P0, 2, 1 << 20));
 
@@ -119,7 +119,7 @@ final class OffloadedReadTest {
     @Test
     void onlyASequentialReaderReadsAhead() {
         List<ExtentRow> blocks = List.of(upload(P0), upload(P0), upload(P0));
-        shard.blocks().evict(blocks);
+        shard.blockCommands().evict(blocks);
         store.loaded.add(blocks.get(0));
 
         long next = shard.read(P0, 1, 1).nextOffset();
@@ -131,7 +131,7 @@ final class OffloadedReadTest {
 
     @Test
     void aReaderOfNewRecordsNeedsNoBlock() {
-        shard.blocks().evict(List.of(upload(P0)));
+        shard.blockCommands().evict(List.of(upload(P0)));
         append(P0);
 
         assertThat(shard.mayNeedBlock(P0, BLOCK_RECORDS - 1)).isTrue();
@@ -141,7 +141,7 @@ final class OffloadedReadTest {
 
     @Test
     void aSearchByTimeWaitsForItsBlock() {
-        shard.blocks().evict(List.of(upload(P0), upload(P0)));
+        shard.blockCommands().evict(List.of(upload(P0), upload(P0)));
 
         assertThat(shard.offsetAtTime(P0, 1007).offset()).isEqualTo(7);
         assertThat(store.loaded).hasSize(1);
@@ -149,7 +149,7 @@ final class OffloadedReadTest {
 
     @Test
     void anOutageIsNeverReportedAsDamage() {
-        shard.blocks().evict(List.of(upload(P0)));
+        shard.blockCommands().evict(List.of(upload(P0)));
         store.outage = "connection refused";
 
         for (Runnable read : List.<Runnable>of(
@@ -162,8 +162,8 @@ final class OffloadedReadTest {
 
     @Test
     void aBrokerWithoutAnObjectStoreNamesTheSetting() {
-        shard.blocks().evict(List.of(upload(P0)));
-        shard.offloaded().readFrom(() -> BlockSource.NONE);
+        shard.blockCommands().evict(List.of(upload(P0)));
+        shard.blockLoader().readFrom(() -> BlockSource.NONE);
 
         Fault fault = failure(() -> shard.read(P0, 0, 100)).fault();
 
@@ -174,7 +174,7 @@ final class OffloadedReadTest {
     @Test
     void damageHasItsExactRangeAndIsNotRepairedFromOtherReplicas() {
         List<ExtentRow> blocks = List.of(upload(P0), upload(P0));
-        shard.blocks().evict(blocks);
+        shard.blockCommands().evict(blocks);
         store.loaded.addAll(blocks);
         ByteBuffer first = Objects.requireNonNull(store.content.get(blocks.get(0)));
         first.put(first.limit() / 2, (byte) ~first.get(first.limit() / 2));
@@ -190,7 +190,7 @@ final class OffloadedReadTest {
 
     @Test
     void aScanOfTheReplicaSkipsBlocks() {
-        shard.blocks().evict(List.of(upload(P0)));
+        shard.blockCommands().evict(List.of(upload(P0)));
         append(P0);
 
         Scanned scanned = shard.stored().scan(stored(P0), bytes -> true);
@@ -203,11 +203,11 @@ final class OffloadedReadTest {
     @Test
     void anErasureMakesOnlyTheBlockWithTheRecordLocal() {
         List<ExtentRow> blocks = List.of(upload(P0), upload(P0), upload(P0));
-        shard.blocks().evict(blocks);
+        shard.blockCommands().evict(blocks);
 
         assertThat(erase("k7").records()).isEqualTo(1);
 
-        assertThat(shard.tiers().all(stored(P0).handle())).containsExactly(blocks.get(0), blocks.get(2));
+        assertThat(shard.blockIndex().all(stored(P0).handle())).containsExactly(blocks.get(0), blocks.get(2));
         assertThat(rig.records(P0, 0, 1 << 20))
                 .extracting(LogRecord::offset)
                 .hasSize(14)
@@ -216,7 +216,7 @@ final class OffloadedReadTest {
 
     @Test
     void aCompactionRemovesSupersededRecordsFromBlocks() {
-        shard.blocks().evict(List.of(upload(P0), upload(P0)));
+        shard.blockCommands().evict(List.of(upload(P0), upload(P0)));
         BatchBuilder builder = new BatchBuilder(256);
         builder.append(2000, "k2".getBytes(StandardCharsets.UTF_8), new byte[1]);
         rig.appended(P0, builder.build(Compression.NONE));
@@ -228,7 +228,7 @@ final class OffloadedReadTest {
                 .extracting(LogRecord::offset)
                 .hasSize(10)
                 .doesNotContain(2L);
-        assertThat(shard.tiers().all(stored(P0).handle()))
+        assertThat(shard.blockIndex().all(stored(P0).handle()))
                 .extracting(ExtentRow::baseOffset)
                 .containsExactly(5L);
     }
@@ -236,7 +236,7 @@ final class OffloadedReadTest {
     @Test
     void aCompactionIsRepeatedIfABlockWasPutBackDuringTheRound() {
         ExtentRow block = upload(P0);
-        shard.blocks().evict(List.of(block));
+        shard.blockCommands().evict(List.of(block));
         append(P0);
         ByteBuffer bytes = Objects.requireNonNull(store.content.remove(block));
         Pace putsBack = any -> {
@@ -261,7 +261,7 @@ final class OffloadedReadTest {
         assertThat(erase("k1").records()).isZero();
         assertThat(Erasure.finish(shard, P0, key("k1"))).isTrue();
 
-        assertThat(shard.tiers().all(stored(P0).handle())).containsExactly(second);
+        assertThat(shard.blockIndex().all(stored(P0).handle())).containsExactly(second);
     }
 
     @Test
@@ -269,11 +269,11 @@ final class OffloadedReadTest {
         ExtentRow block = upload(P0);
         rig.execute(new ShardCommand.TrimPartition(P0, 3));
         erase("k1");
-        shard.blocks().evict(List.of(block));
+        shard.blockCommands().evict(List.of(block));
 
         assertThat(Erasure.finish(shard, P0, key("k1"))).isTrue();
 
-        assertThat(shard.tiers().all(stored(P0).handle())).isEmpty();
+        assertThat(shard.blockIndex().all(stored(P0).handle())).isEmpty();
         assertThat(rig.records(P0, 3, 1 << 20)).extracting(LogRecord::offset).containsExactly(3L, 4L);
     }
 
@@ -312,11 +312,11 @@ final class OffloadedReadTest {
     }
 
     private List<ExtentRow> oldest(long bytes, int limit) {
-        return shard.tiers().read(rows -> Evictions.oldest(rows, List.of(stored(P0), stored(P1)), bytes, limit));
+        return shard.blockIndex().read(rows -> Evictions.oldest(rows, List.of(stored(P0), stored(P1)), bytes, limit));
     }
 
     private List<ExtentRow> beyond(long appendedBy, long keptBytes) {
-        return shard.tiers().read(rows -> Evictions.beyondRetention(rows, stored(P0), appendedBy, keptBytes, 100));
+        return shard.blockIndex().read(rows -> Evictions.beyondRetention(rows, stored(P0), appendedBy, keptBytes, 100));
     }
 
     private Erasure.Step erase(String key) {
@@ -332,7 +332,7 @@ final class OffloadedReadTest {
     }
 
     private Partition stored(PartitionId id) {
-        return shard.tiers().read(rows -> Objects.requireNonNull(PartitionRow.find(rows, id)));
+        return shard.blockIndex().read(rows -> Objects.requireNonNull(PartitionRow.find(rows, id)));
     }
 
     private void append(PartitionId id) {
@@ -352,7 +352,7 @@ final class OffloadedReadTest {
             BlockPlan plan = Objects.requireNonNull(BlockPlans.next(snapshot.rows(), stored(id), 0, Long.MAX_VALUE));
             var uploaded = plan.at(new PackId(1, backups, 0), 8);
             store.content.put(uploaded.block(), snapshot.read(plan).get(0).bytes());
-            assertThat(shard.blocks().commit(backups, List.of(uploaded))).isEqualTo(1);
+            assertThat(shard.blockCommands().commit(backups, List.of(uploaded))).isEqualTo(1);
             return uploaded.block();
         }
     }

@@ -100,7 +100,7 @@ class TailReadTest {
                     rig.shard.starts(),
                     rig.shardLog,
                     empty.stored().known(),
-                    empty.offloaded());
+                    empty.blockLoader());
         }
 
         void change() {

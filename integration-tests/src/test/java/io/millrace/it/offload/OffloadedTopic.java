@@ -67,7 +67,7 @@ record OffloadedTopic(MillraceClient client, String name) {
     void awaitUploaded(TestBroker leader) {
         Place place = leader.broker.core().partitions().place(Caller.BROKER, null, name, 0);
         eventually("the upload of " + name)
-                .until(() -> place.shard().tiers().lastUploaded(place.id())
+                .until(() -> place.shard().blockIndex().lastUploaded(place.id())
                         == place.status().logEnd() - 1);
     }
 

@@ -66,12 +66,12 @@ public final class Erasure {
     }
 
     private static boolean finishBlock(Shard shard, PartitionId partition, Target target) {
-        ExtentRow block = shard.tiers().partlyTrimmed(partition).orElse(null);
+        ExtentRow block = shard.blockIndex().partlyTrimmed(partition).orElse(null);
         if (block == null) {
             return true;
         }
-        if (shard.tiers().isUploaded(block)) {
-            return shard.blocks().drop(List.of(block)) > 0;
+        if (shard.blockIndex().isUploaded(block)) {
+            return shard.blockCommands().drop(List.of(block)) > 0;
         }
         long end = block.lastOffset() + 1;
         return step(shard.batches(), partition, target, block.baseOffset(), end, bytes -> true)

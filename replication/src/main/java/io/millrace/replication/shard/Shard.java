@@ -602,7 +602,7 @@ public final class Shard implements AutoCloseable {
     }
 
     /** Returns which records of this shard are in the object store. */
-    public BlockReads tiers() {
+    public BlockReads blockIndex() {
         return new BlockReads(this::viewing);
     }
 
@@ -626,7 +626,7 @@ public final class Shard implements AutoCloseable {
     }
 
     /** Returns the commands for blocks in the object store. */
-    public ShardBlocks blocks() {
+    public ShardBlocks blockCommands() {
         return new ShardBlocks(this, nanoTime);
     }
 
@@ -636,7 +636,7 @@ public final class Shard implements AutoCloseable {
     }
 
     /** Returns the access to the bytes of offloaded rows. */
-    public OffloadedBlocks offloaded() {
+    public OffloadedBlocks blockLoader() {
         return offloaded;
     }
 

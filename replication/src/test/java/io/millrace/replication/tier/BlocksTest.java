@@ -77,7 +77,7 @@ class BlocksTest {
     private SteppedShard shard(int id) {
         SteppedShard made = new SteppedShard(id, time, result -> {});
         made.lead(0);
-        made.shard.offloaded().readFrom(() -> store);
+        made.shard.blockLoader().readFrom(() -> store);
         return made;
     }
 
@@ -124,7 +124,7 @@ class BlocksTest {
     }
 
     private int commit(List<NewBlock> blocks) {
-        return rig.immediately(() -> rig.shard.blocks().commit(backup, blocks));
+        return rig.immediately(() -> rig.shard.blockCommands().commit(backup, blocks));
     }
 
     private void backUp(String... keys) {
@@ -141,7 +141,7 @@ class BlocksTest {
     }
 
     private int evict(List<ExtentRow> blocks) {
-        return rig.immediately(() -> rig.shard.blocks().evict(blocks));
+        return rig.immediately(() -> rig.shard.blockCommands().evict(blocks));
     }
 
     private List<String> values() {
@@ -310,7 +310,7 @@ class BlocksTest {
         backUp("b");
         backUp("c");
         List<ExtentRow> dropped = blocks().subList(1, 2);
-        assertThat(rig.immediately(() -> rig.shard.blocks().drop(dropped))).isOne();
+        assertThat(rig.immediately(() -> rig.shard.blockCommands().drop(dropped))).isOne();
         assertThat(read(BlockRows::firstNotUploaded)).isOne();
         assertThat(commit(upload())).isOne();
         assertThat(read(BlockRows::firstNotUploaded)).isEqualTo(3);

@@ -123,8 +123,9 @@ class ShardSnapshotsTest {
         rig.appended(P0, TestBatches.plain("v"));
         try (ShardSnapshot snapshot = get(snapshots.take(1))) {
             List<NewBlock> blocks = store.put(store.pack(1, blocks(snapshot)));
-            assertThat(rig.shard.blocks().commit(1, blocks)).isOne();
-            assertThat(rig.shard.blocks().evict(List.of(blocks.get(0).block()))).isOne();
+            assertThat(rig.shard.blockCommands().commit(1, blocks)).isOne();
+            assertThat(rig.shard.blockCommands().evict(List.of(blocks.get(0).block())))
+                    .isOne();
             assertThat(snapshots.changedIndex()).isLessThan(snapshot.raftIndex());
             rig.execute(new CreateGroup("g", new UUID(1, 2)));
             assertThat(snapshots.changedIndex()).isGreaterThan(snapshot.raftIndex());

@@ -122,10 +122,10 @@ public final class Fetches {
         }
         if (point instanceof StartPoint.AtLocalStart) {
             long first = place.shard().starts().first(place.id());
-            return at(place, Math.max(first, place.shard().tiers().firstLocal(place.id())), status);
+            return at(place, Math.max(first, place.shard().blockIndex().firstLocal(place.id())), status);
         }
         if (point instanceof StartPoint.AtLastUploaded) {
-            long last = place.shard().tiers().lastUploaded(place.id());
+            long last = place.shard().blockIndex().lastUploaded(place.id());
             return last < status.logStart() ? new FoundOffset(-1, -1, -1, status) : at(place, last, status);
         }
         long offset =

@@ -84,7 +84,7 @@ final class ShardReplica implements AutoCloseable {
                 : new Shard(id, log, index, settings.shard(), settings.time(), settings.nanos(), listener);
         if (shard != null) {
             shard.starts().limitBy(settings.retention());
-            shard.offloaded().readFrom(blocks);
+            shard.blockLoader().readFrom(blocks);
         }
     }
 

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 public interface BlockCheck {
     /** The check of a broker without an object store. */
     BlockCheck NONE = (shard, partitions, deep, pace, damaged) -> {
-        if (partitions.stream().anyMatch(each -> shard.tiers().offloadedBytes(each.handle()) > 0)) {
+        if (partitions.stream().anyMatch(each -> shard.blockIndex().offloadedBytes(each.handle()) > 0)) {
             throw Faults.unavailable(
                     "shard/" + shard.id(), "Some records are offloaded, but this broker has no object-store.url.");
         }

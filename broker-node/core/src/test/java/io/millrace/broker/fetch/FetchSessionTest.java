@@ -231,9 +231,9 @@ final class FetchSessionTest {
             BlockPlan plan = Objects.requireNonNull(BlockPlans.next(snapshot.rows(), partition, 0, Long.MAX_VALUE));
             OneBlock source = new OneBlock(snapshot.read(plan).get(0).bytes(), new CompletableFuture<>());
             var uploaded = plan.at(new PackId(1, 1, 1), 8);
-            shard.blocks().commit(1, List.of(uploaded));
-            assertThat(shard.blocks().evict(List.of(uploaded.block()))).isEqualTo(1);
-            shard.offloaded().readFrom(() -> source);
+            shard.blockCommands().commit(1, List.of(uploaded));
+            assertThat(shard.blockCommands().evict(List.of(uploaded.block()))).isEqualTo(1);
+            shard.blockLoader().readFrom(() -> source);
             fetches.expectOffloadedRecords();
             return source;
         }

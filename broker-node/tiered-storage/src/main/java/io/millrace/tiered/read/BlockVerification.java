@@ -71,7 +71,7 @@ public final class BlockVerification implements BlockCheck {
         void compareSizes(List<Partition> partitions) {
             Map<PackId, Long> suspects = new HashMap<>();
             for (Partition partition : partitions) {
-                shard.tiers()
+                shard.blockIndex()
                         .all(partition.handle())
                         .forEach(block -> suspects.merge(block.location().pack(), StoredBlocks.end(block), Math::max));
             }
@@ -83,7 +83,7 @@ public final class BlockVerification implements BlockCheck {
             }
             Map<PackId, Long> sizes = new HashMap<>();
             for (Partition partition : suspects.isEmpty() ? List.<Partition>of() : partitions) {
-                for (ExtentRow block : shard.tiers().all(partition.handle())) {
+                for (ExtentRow block : shard.blockIndex().all(partition.handle())) {
                     PackId pack = block.location().pack();
                     if (suspects.containsKey(pack) && pace.next(0)) {
                         long size = sizes.computeIfAbsent(pack, store::size);
@@ -114,7 +114,7 @@ public final class BlockVerification implements BlockCheck {
         void read(List<Partition> partitions) {
             Map<PackId, String> indexes = new HashMap<>();
             for (Partition partition : partitions) {
-                for (ExtentRow block : shard.tiers().all(partition.handle())) {
+                for (ExtentRow block : shard.blockIndex().all(partition.handle())) {
                     if (!pace.next(block.length())) {
                         return;
                     }
@@ -144,7 +144,7 @@ public final class BlockVerification implements BlockCheck {
             if (bytes == null || content.damage() != null) {
                 return content.damage();
             }
-            int expected = shard.tiers()
+            int expected = shard.blockIndex()
                     .read(rows -> EpochRow.epochAt(EpochRow.all(rows, block.partition()), block.baseOffset()));
             int found = BatchHeader.read(bytes, 0).partitionLeaderEpoch();
             return found == expected
@@ -154,11 +154,11 @@ public final class BlockVerification implements BlockCheck {
 
         private void report(Partition partition, ExtentRow block, Damage damage) {
             String outlook;
-            if (shard.tiers().isUploaded(block) && drop(block)) {
+            if (shard.blockIndex().isUploaded(block) && drop(block)) {
                 outlook = "The records are still on the brokers, and the next backup uploads them again.";
-            } else if (shard.tiers().isUploaded(block)) {
+            } else if (shard.blockIndex().isUploaded(block)) {
                 outlook = "The records are still on the brokers. Run the verification again to have them uploaded.";
-            } else if (shard.tiers().isOffloaded(block)) {
+            } else if (shard.blockIndex().isOffloaded(block)) {
                 outlook = "The records are offloaded: put the pack back from a copy of the object store.";
             } else {
                 return; // deleted or replaced meanwhile
@@ -180,7 +180,7 @@ public final class BlockVerification implements BlockCheck {
         /** False: this broker does not lead the shard any more, or the block has changed. */
         private boolean drop(ExtentRow block) {
             try {
-                return shard.blocks().drop(List.of(block)) > 0;
+                return shard.blockCommands().drop(List.of(block)) > 0;
             } catch (FaultException e) {
                 return false;
             }

@@ -155,7 +155,7 @@ public final class Evictor {
             long total = 0;
             while (total < bytes && isUsable.getAsBoolean()) {
                 long wanted = bytes - total;
-                long evicted = evict(shard.tiers()
+                long evicted = evict(shard.blockIndex()
                         .read(rows -> Evictions.oldest(
                                 rows,
                                 shard.table()
@@ -185,7 +185,7 @@ public final class Evictor {
                         .written(topic -> hasLimit(settings(topic)))
                         .iterator();
             }
-            return !round.hasNext() ? List.of() : shard.tiers().read(this::beyondRetention);
+            return !round.hasNext() ? List.of() : shard.blockIndex().read(this::beyondRetention);
         }
 
         private List<ExtentRow> beyondRetention(Rows rows) {
@@ -231,10 +231,10 @@ public final class Evictor {
                             sizes.computeIfAbsent(block.location().pack(), store::size) >= StoredBlocks.end(block)));
             drop(Objects.requireNonNull(isStored.get(false)));
             List<ExtentRow> stored = Objects.requireNonNull(isStored.get(true));
-            int evicted = isUsable.getAsBoolean() ? shard.blocks().evict(stored) : 0;
+            int evicted = isUsable.getAsBoolean() ? shard.blockCommands().evict(stored) : 0;
             long bytes = (evicted == stored.size()
                             ? stored.stream()
-                            : stored.stream().filter(shard.tiers()::isOffloaded))
+                            : stored.stream().filter(shard.blockIndex()::isOffloaded))
                     .mapToLong(ExtentRow::length)
                     .sum();
             evictedBytes.addAndGet(bytes);
@@ -242,7 +242,7 @@ public final class Evictor {
         }
 
         private void drop(List<ExtentRow> missing) {
-            int dropped = shard.blocks().drop(missing);
+            int dropped = shard.blockCommands().drop(missing);
             if (dropped > 0) {
                 droppedBlocks.addAndGet(dropped);
                 LOG.warn(

@@ -61,7 +61,7 @@ final class PackUploads {
         var unusedSize = run.repository().putPack(id, pack);
         pack = new PackWriter();
         id = run.newObjectId();
-        var unusedCount = shard.blocks().commit(run.number(), blocks);
+        var unusedCount = shard.blockCommands().commit(run.number(), blocks);
         blocks.forEach(block -> uploaded.accept(block.block()));
         blocks.clear();
     }

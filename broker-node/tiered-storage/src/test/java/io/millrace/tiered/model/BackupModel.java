@@ -108,7 +108,14 @@ final class BackupModel {
     private record Place(PartitionId partition, long offset) {}
 
     /** What a run has achieved. */
-    record Progress(int restorePoints, int moves, int blockChanges, int deletedPacks, int failedRequests, boolean wasFenced, boolean wasCloneFenced) {}
+    record Progress(
+            int restorePoints,
+            int moves,
+            int blockChanges,
+            int deletedPacks,
+            int failedRequests,
+            boolean wasFenced,
+            boolean wasCloneFenced) {}
 
     /** A shard and the clock of its leader. */
     final class Node {
@@ -124,7 +131,7 @@ final class BackupModel {
             rig = new SteppedShard(
                     id, time, result -> blockChanges += result instanceof BlocksChanged blocks ? blocks.changed() : 0);
             rig.lead(0);
-            rig.shard.offloaded().readFrom(store::blocks);
+            rig.shard.blockLoader().readFrom(store::blocks);
             rig.afterEntry(() -> noteRecords(rig));
         }
 
@@ -414,7 +421,8 @@ final class BackupModel {
         /** Copies the data directories between two backups. */
         private void cloneSometimes() {
             if (clone == null && begun.number() == cluster.state().lastNumber() && random.nextBoolean()) {
-                List<PackId> used = nodes.stream().flatMap(node -> packs(node).stream()).toList();
+                List<PackId> used =
+                        nodes.stream().flatMap(node -> packs(node).stream()).toList();
                 clone = new ModelClone(cluster, used, store, random);
             }
         }

@@ -374,7 +374,7 @@ public final class ShardCommands {
                     .setLogEnd(status.logEnd())
                     .setRecords(status.records())
                     .setBytes(status.bytes())
-                    .setOffloadedBytes(Math.min(status.bytes(), led.tiers().offloadedBytes(status.handle())))
+                    .setOffloadedBytes(Math.min(status.bytes(), led.blockIndex().offloadedBytes(status.handle())))
                     .setOldestMillis(retention.oldestMillis())
                     .setExpiresMillis(retention.expiresMillis());
             retention
