@@ -133,7 +133,7 @@ class BlocksTest {
     }
 
     private int merge(long maxSpanMillis) {
-        return commit(upload((rows, partition) -> BlockPlans.merges(rows, partition, maxSpanMillis)));
+        return commit(upload((rows, partition) -> BlockPlans.merges(rows, partition, maxSpanMillis, Long.MIN_VALUE)));
     }
 
     private List<ExtentRow> blocks() {
@@ -310,7 +310,8 @@ class BlocksTest {
         backUp("b");
         backUp("c");
         List<ExtentRow> dropped = blocks().subList(1, 2);
-        assertThat(rig.immediately(() -> rig.shard.blockCommands().drop(dropped))).isOne();
+        assertThat(rig.immediately(() -> rig.shard.blockCommands().drop(dropped)))
+                .isOne();
         assertThat(read(BlockRows::firstNotUploaded)).isOne();
         assertThat(commit(upload())).isOne();
         assertThat(read(BlockRows::firstNotUploaded)).isEqualTo(3);
@@ -348,6 +349,22 @@ class BlocksTest {
         assertThat(read(BlockRows::firstLocal)).isEqualTo(17);
         assertThat(evict(blocks())).isOne();
         assertThat(values()).isEqualTo(keys);
+    }
+
+    @Test
+    void aMergeMakesNoExpiredRecordReadableAgain() {
+        for (int i = 0; i < 17; i++) {
+            backUp("k" + i);
+            time.advance(Duration.ofSeconds(1));
+        }
+        evict(blocks());
+        long expired = blocks().get(0).appendedMillis();
+
+        assertThat(commit(upload((rows, partition) -> BlockPlans.merges(rows, partition, ANY_SPAN, expired))))
+                .isOne();
+
+        assertThat(blocks()).extracting(ExtentRow::baseOffset).containsExactly(0L, 1L);
+        assertThat(blocks().get(0).appendedMillis()).isEqualTo(expired);
     }
 
     @Test

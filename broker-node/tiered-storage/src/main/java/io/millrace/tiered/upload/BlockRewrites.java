@@ -77,12 +77,20 @@ final class BlockRewrites {
         long first = run.newObjectId().random() >>> 2;
         for (int i = 0; i < partitions.size() && !run.hasPassed(end); i++) {
             Partition partition = partitions.get((int) ((first + i) % partitions.size()));
-            for (BlockPlan plan : BlockPlans.merges(snapshot.rows(), partition, run.maxSpanMillis(partition.id()))) {
+            for (BlockPlan plan : merges(partition)) {
                 if (!run.hasPassed(end)) {
                     rewrite(plan);
                 }
             }
         }
+    }
+
+    /** Leaves out the blocks that can expire before their merge is committed. */
+    private List<BlockPlan> merges(Partition partition) {
+        long expiredMillis = shard.starts().nowMillis()
+                + Uploads.MAX_DURATION.toMillis()
+                - shard.starts().limits(partition.id()).millis();
+        return BlockPlans.merges(snapshot.rows(), partition, run.maxSpanMillis(partition.id()), expiredMillis);
     }
 
     /** Replacing an offloaded block would cancel a reassignment, and make a comparison of replicas inconclusive. */

@@ -97,7 +97,8 @@ final class ModelUpload {
         Map<Integer, List<ExtentRow>> uploaded = new HashMap<>();
         for (Partition partition : taken.partitions()) {
             List<ExtentRow> named = BlockRows.all(rows, partition);
-            List<BlockPlan> replacements = new ArrayList<>(BlockPlans.merges(rows, partition, Long.MAX_VALUE));
+            List<BlockPlan> replacements =
+                    new ArrayList<>(BlockPlans.merges(rows, partition, Long.MAX_VALUE, Long.MIN_VALUE));
             if (!named.isEmpty() && world.random.nextInt(3) == 0) {
                 replacements.add(BlockPlans.copy(rows, partition, named.get(world.random.nextInt(named.size()))));
             }

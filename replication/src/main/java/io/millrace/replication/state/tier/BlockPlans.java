@@ -47,9 +47,14 @@ public final class BlockPlans {
     /**
      * Returns the merges of a partition's small blocks. Each joins {@value #MERGED} adjacent blocks of one level, which
      * are all uploaded or all offloaded. So a record is merged only a few times.
+     *
+     * @param expiredMillis blocks that were appended up to this shard time are left out. The merged block would expire
+     *     later, and so make their records readable again
      */
-    public static List<BlockPlan> merges(Rows rows, Partition partition, long maxSpanMillis) {
-        List<ExtentRow> blocks = BlockRows.all(rows, partition);
+    public static List<BlockPlan> merges(Rows rows, Partition partition, long maxSpanMillis, long expiredMillis) {
+        List<ExtentRow> blocks = BlockRows.all(rows, partition).stream()
+                .dropWhile(block -> block.appendedMillis() <= expiredMillis)
+                .toList();
         List<BlockPlan> merges = new ArrayList<>();
         int alike = 0;
         for (int i = 0; i < blocks.size() && blocks.size() >= MERGED; i++) {
