@@ -17,17 +17,15 @@ final class IsolationFilter {
     private IsolationFilter() {}
 
     /**
-     * Filters batches within their buffer. A removed batch leaves one without records, because only a batch advances the
-     * position of a client.
+     * Filters batches within their buffer. A removed batch leaves one without records, and so do missing offsets at the
+     * end of the log, because only a batch advances the position of a client.
      *
      * @param offset where the read began
      * @param aborted as of the same entry as the batches; none if the isolation includes aborted records
      */
     static ReadBatches apply(ReadBatches read, long offset, Isolation isolation, AbortedRanges aborted) {
         PartitionStatus status = read.status();
-        if (isolation == Isolation.STORED
-                || read.nextOffset() == offset
-                || (offset >= status.markersEnd() && status.lastStableOffset() == status.logEnd())) {
+        if (isolation == Isolation.STORED || read.nextOffset() == offset) {
             return read;
         }
         long next = Math.min(read.nextOffset(), isolation.end(status));
@@ -35,6 +33,9 @@ final class IsolationFilter {
         if (isolation.isFiltered() && !bytes.hasRemaining()) {
             next = offset + Math.min(next - offset, Integer.MAX_VALUE);
             return new ReadBatches(BatchFilter.gap(offset, next - 1, status.leaderEpoch()), next, status);
+        }
+        if (offset >= status.markersEnd() && status.lastStableOffset() == status.logEnd()) {
+            return read;
         }
         Map<Long, AbortedRanges.Range> listed = new LinkedHashMap<>();
         int end = bytes.position();

@@ -196,6 +196,7 @@ class RestoreTopicTest {
         assertThat(repository().lockIds()).isEmpty();
 
         restore(backups, COPY.skippingDamaged());
+        assertThat(committed(client, "copy")).containsExactly("a", "c");
         send(client, "copy", "e");
         assertThat(committed(client, "copy")).containsExactly("a", "c", "e");
     }
@@ -245,6 +246,7 @@ class RestoreTopicTest {
         }
         Restore before = COPY.at(backUp());
         client.admin().eraseKey("orders", key, progress -> {});
+        assertThat(committed(client, "orders")).as("a consumer reaches the log end").isEmpty();
 
         assertRefused(() -> backups.plan(before), ErrorCode.INVALID_REQUEST, "--with-erased-records");
         backUp();
