@@ -36,6 +36,7 @@ import io.millrace.objects.format.SnapshotWriter;
 import io.millrace.objects.store.DirectoryStore;
 import io.millrace.replication.state.snapshot.SnapshotMerge;
 import io.millrace.time.Time;
+import io.millrace.v1.DeleteTopicRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -124,6 +125,27 @@ class RestoreTopicTest {
         assertThat(position(client, "billing", ORDERS)).isEqualTo(3);
         assertThat(client.queues().describe("work").partitions().get(0).pending())
                 .isEqualTo(3);
+    }
+
+    @Test
+    void clientsOfADeletedTopicAreToldHowToContinueAfterItsRestore() {
+        try (Producer producer = client.newProducer();
+                MillraceClient reader = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort());
+                Consumer consumer = reader.newConsumer()) {
+            producer.send(record("orders", "a")).join();
+            consumer.assign("orders");
+            SOON.until(() -> !consumer.poll(Duration.ofMillis(10)).isEmpty());
+            Instant beforeDeletion = backUp();
+            var unused = broker.admin()
+                    .deleteTopic(DeleteTopicRequest.newBuilder().setName("orders").build());
+            restore(backups, Restore.topic("orders", "orders").at(beforeDeletion));
+
+            assertThatThrownBy(() -> producer.send(record("orders", "b")).join())
+                    .hasMessageContaining("it has a new ID: send the records again");
+            producer.send(record("orders", "b")).join();
+            assertRefused(() -> consumer.poll(Duration.ofMinutes(1)), ErrorCode.UNKNOWN_TOPIC, "");
+            assertThat(committed(reader, "orders")).containsExactly("a", "b");
+        }
     }
 
     @Test

@@ -35,6 +35,10 @@ import org.jspecify.annotations.Nullable;
  * @param shards by id; null for a shard that is not open here
  */
 public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Shard> shards, Routes routes) {
+    private static final String UNKNOWN_NAME = "There is no such topic. List the topics, or create it first.";
+    private static final String UNKNOWN_ID = "There is no such topic. If it was deleted, and then restored or created"
+            + " again, it has a new ID: send the records again, or restart the consumer.";
+
     /** An existing partition, and the shard that stores it. */
     public record Place(Topic topic, PartitionId id, Shard shard) {
         public String resource() {
@@ -118,7 +122,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
         Topic topic = live(caller.namespace(), topicId, name);
         if (topicId != null) {
             if (!caller.mayOrReport(Operation.DESCRIBE, Resource.topic(topic.name()))) {
-                throw unknown(topicId.toString());
+                throw unknown(topicId.toString(), UNKNOWN_ID);
             }
             caller.requireTopic(operation, topic.name());
         }
@@ -132,11 +136,16 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
                         current -> topicId == null
                                 ? current.topic(namespace.qualify(name))
                                 : current.topic(namespace, topicId),
-                        called),
+                        called,
+                        topicId == null ? UNKNOWN_NAME : UNKNOWN_ID),
                 called);
     }
 
     private Topic find(Function<ClusterImage, @Nullable Topic> look, String name) {
+        return find(look, name, UNKNOWN_NAME);
+    }
+
+    private Topic find(Function<ClusterImage, @Nullable Topic> look, String name, String ifUnknown) {
         Topic seen = look.apply(images.get());
         if (seen != null) {
             return seen;
@@ -144,16 +153,13 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
         // The first image may be older than the result of isCurrent.
         Topic topic = look.apply(currentImage(Topic.resource(name)));
         if (topic == null) {
-            throw unknown(name);
+            throw unknown(name, ifUnknown);
         }
         return topic;
     }
 
-    private static FaultException unknown(String name) {
-        return Faults.failed(
-                ErrorCode.UNKNOWN_TOPIC,
-                Topic.resource(name),
-                "There is no such topic. List the topics, or create it first.");
+    private static FaultException unknown(String name, String message) {
+        return Faults.failed(ErrorCode.UNKNOWN_TOPIC, Topic.resource(name), message);
     }
 
     /** Returns a partition of any namespace, for the broker's own work. */
@@ -263,7 +269,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
 
     private static Topic live(Topic topic, String name) {
         if (topic.state() == Topic.State.DELETING) {
-            throw unknown(name);
+            throw unknown(name, UNKNOWN_NAME);
         }
         if (topic.state() == Topic.State.CREATING) {
             throw Faults.failed(ErrorCode.TOPIC_NOT_READY, topic.resource(), "The topic is being created. Try again.");
