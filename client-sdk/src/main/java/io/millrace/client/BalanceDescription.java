@@ -31,7 +31,7 @@ public record BalanceDescription(
      * @param state {@code creating}, {@code active} or {@code retiring}
      * @param load relative to the mean of all shards, which is 1; -1 if the leader did not respond
      * @param bytesPerSecond the recent mean of appends
-     * @param bytes the size of the records of one replica
+     * @param bytes the size of the records of one replica, without offloaded ones
      * @param slots the number of coordination slots, to which groups and transactional IDs are hashed
      */
     public record Shard(

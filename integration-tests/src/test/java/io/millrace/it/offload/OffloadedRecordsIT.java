@@ -15,6 +15,7 @@ import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
+import io.millrace.client.PartitionDescription;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueSummary;
@@ -119,6 +120,14 @@ final class OffloadedRecordsIT {
             assertThat(offset(admin, partition, OffsetSpec.earliest())).isZero();
             assertThat(offset(admin, partition, OffsetSpec.earliestLocal())).isEqualTo(600);
             assertThat(offset(admin, partition, OffsetSpec.latestTiered())).isEqualTo(609);
+            PartitionDescription sizes =
+                    client.admin().describeTopic(partition.topic()).partitions().get(0);
+            assertThat(admin.describeLogDirs(List.of(1)).allDescriptions().get().values().stream()
+                            .flatMap(directories -> directories.values().stream())
+                            .map(one -> Objects.requireNonNull(
+                                            one.replicaInfos().get(partition))
+                                    .size()))
+                    .containsExactly(sizes.bytes() - sizes.offloadedBytes());
         }
     }
 

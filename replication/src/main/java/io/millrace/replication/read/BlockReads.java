@@ -10,10 +10,12 @@ import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /**
  * Reads which records of a shard are in the object store, as of the last applied entry. Thread safe. Faults:
@@ -23,6 +25,12 @@ public record BlockReads(GroupReads.Source source) {
     /** Returns the part of a partition's bytes that is only in the object store. */
     public long offloadedBytes(int handle) {
         return read(rows -> TiersRow.get(rows, handle).offloadedBytes());
+    }
+
+    /** Returns the sizes of partitions without their offloaded bytes. It reads the index once, for all partitions. */
+    public ToLongFunction<Partition> localBytes() {
+        Map<Integer, Long> offloaded = read(TiersRow::allOffloadedBytes);
+        return partition -> Math.max(0, partition.bytes() - offloaded.getOrDefault(partition.handle(), 0L));
     }
 
     /** Returns the first offset that is not offloaded. */

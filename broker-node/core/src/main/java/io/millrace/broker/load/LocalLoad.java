@@ -24,9 +24,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -93,13 +95,20 @@ public final class LocalLoad {
                 shard.table().written(topic -> true),
                 (double) stats.appendedBytes() / Math.max(1, stats.appendedRecords()),
                 TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong()));
-        Load written = shard.table().written(topic -> true).map(meter::load).reduce(Load.NONE, Load::plus);
+        Load written = shard.table().written(topic -> true).map(loads(shard)).reduce(Load.NONE, Load::plus);
         return ReportLoadResponse.Shard.newBuilder()
                 .setShard(shard.id())
                 .setMeasured(isMeasured)
                 .setLoad(LoadSurvey.encode(new Load(
                         written.bytesPerSecond(), written.bytes(), shard.table().size())))
                 .build();
+    }
+
+    /** Offloaded records take no disk space, and a reassignment does not copy them. */
+    private Function<Partition, Load> loads(Shard shard) {
+        TrafficMeter meter = meter(shard);
+        ToLongFunction<Partition> localBytes = shard.blockIndex().localBytes();
+        return partition -> meter.load(partition, localBytes.applyAsLong(partition));
     }
 
     private TrafficMeter meter(Shard shard) {
@@ -144,7 +153,7 @@ public final class LocalLoad {
     /** Returns the groups that may move. Their rows are not counted. */
     private Stream<Candidate> movable(Shard shard) {
         ClusterImage image = partitions.image();
-        TrafficMeter meter = meter(shard);
+        Function<Partition, Load> loads = loads(shard);
         Predicate<PartitionId> mayMove = id -> {
             Topic topic = image.topic(id.topic());
             return topic != null
@@ -163,7 +172,7 @@ public final class LocalLoad {
                         group,
                         group.stream()
                                 .flatMap(id -> Stream.ofNullable(shard.table().get(id)))
-                                .map(meter::load)
+                                .map(loads)
                                 .reduce(Load.NONE, Load::plus),
                         0));
     }

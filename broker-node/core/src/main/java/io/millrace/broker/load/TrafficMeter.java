@@ -56,8 +56,8 @@ final class TrafficMeter {
         return samples > 1;
     }
 
-    Load load(Partition partition) {
+    Load load(Partition partition, long localBytes) {
         Rate rate = rates.get(partition.handle());
-        return new Load(rate == null || rate.seconds() == 0 ? 0 : rate.bytes() / rate.seconds(), partition.bytes(), 1);
+        return new Load(rate == null || rate.seconds() == 0 ? 0 : rate.bytes() / rate.seconds(), localBytes, 1);
     }
 }

@@ -80,21 +80,24 @@ record DescribeLogDirs(KafkaCore core) implements Api.Handler<DescribeLogDirsReq
     private List<DescribeLogDirsPartition> partitions(Topic topic, @Nullable Set<Integer> wanted) {
         List<DescribeLogDirsPartition> found = new ArrayList<>();
         for (int number = 0; number < topic.partitions().size(); number++) {
-            PartitionStatus status = wanted == null || wanted.contains(number)
-                    ? status(topic.partitions().get(number).shard(), new PartitionId(topic.id(), number))
+            Long bytes = wanted == null || wanted.contains(number)
+                    ? localBytes(topic.partitions().get(number).shard(), new PartitionId(topic.id(), number))
                     : null;
-            if (status != null) {
+            if (bytes != null) {
                 found.add(
-                        new DescribeLogDirsPartition().setPartitionIndex(number).setPartitionSize(status.bytes()));
+                        new DescribeLogDirsPartition().setPartitionIndex(number).setPartitionSize(bytes));
             }
         }
         return found;
     }
 
-    private @Nullable PartitionStatus status(int shard, PartitionId partition) {
+    private @Nullable Long localBytes(int shard, PartitionId partition) {
         Shard replica = core.core().partitions().replica(shard);
         try {
-            return replica == null ? null : replica.partition(partition);
+            PartitionStatus status = replica == null ? null : replica.partition(partition);
+            return replica == null || status == null
+                    ? null
+                    : Math.max(0, status.bytes() - replica.blockIndex().offloadedBytes(status.handle()));
         } catch (FaultException e) {
             return null; // the replica is out of service
         }

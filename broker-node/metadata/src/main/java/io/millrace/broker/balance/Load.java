@@ -4,7 +4,7 @@ package io.millrace.broker.balance;
  * The load of some partitions.
  *
  * @param bytesPerSecond the recent mean of appends
- * @param bytes stored by one replica
+ * @param bytes on the disk of one replica
  */
 public record Load(double bytesPerSecond, long bytes, long partitions) {
     public static final Load NONE = new Load(0, 0, 0);

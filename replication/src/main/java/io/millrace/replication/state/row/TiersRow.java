@@ -3,6 +3,8 @@ package io.millrace.replication.state.row;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -31,9 +33,23 @@ public record TiersRow(long uploadedTo, long localFrom, long offloadedBytes) {
     /** Returns null if the partition has never had a block. */
     static @Nullable TiersRow find(Rows rows, int partition) {
         byte[] value = rows.get(Family.PARTITIONS, key(partition));
-        if (value == null) {
-            return null;
-        }
+        return value == null ? null : decode(value);
+    }
+
+    /** Returns the offloaded bytes of the partitions that have any, by handle. */
+    public static Map<Integer, Long> allOffloadedBytes(Rows rows) {
+        Map<Integer, Long> all = new HashMap<>();
+        rows.scan(Family.PARTITIONS, key(0), key(-1), (key, value) -> {
+            long bytes = decode(value).offloadedBytes();
+            if (bytes > 0) {
+                all.put(ByteBuffer.wrap(key).getInt(1), bytes);
+            }
+            return true;
+        });
+        return all;
+    }
+
+    private static TiersRow decode(byte[] value) {
         ByteBuffer in = RowBytes.open("tiers", value, SIZE);
         return new TiersRow(in.getLong(), in.getLong(), in.getLong());
     }

@@ -1,0 +1,71 @@
+package io.millrace.broker.tiered;
+
+import static io.millrace.broker.tiered.StoredBackups.await;
+import static io.millrace.broker.tiered.StoredBackups.backUp;
+import static io.millrace.broker.tiered.StoredBackups.publish;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.Quotas;
+import io.millrace.storage.index.ExtentRow;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How a broker treats offloaded blocks in comparison with local ones. */
+final class OffloadedBlocksTest {
+    @TempDir
+    Path directory;
+
+    private TestBroker broker;
+
+    @BeforeEach
+    void start() {
+        broker = new StoredBackups(directory.resolve("store")).start(directory.resolve("data"), "storage.shards=1");
+    }
+
+    @AfterEach
+    void stop() {
+        broker.close();
+    }
+
+    private Place place(String topic) {
+        return broker.broker.core().partitions().place(Caller.BROKER, null, topic, 0);
+    }
+
+    private List<ExtentRow> blocks(String topic) {
+        return place(topic).shard().blockIndex().all(place(topic).status().handle());
+    }
+
+    private void offload(String topic) {
+        assertThat(place(topic).shard().blockCommands().evict(blocks(topic))).isPositive();
+    }
+
+    @Test
+    void offloadedBytesCountForAQuotaButNotForTheBalancer() {
+        for (String topic : List.of("offloaded", "local")) {
+            broker.createTopic(topic, 1);
+            publish(broker, topic, "key", topic);
+        }
+        backUp(broker);
+        offload("offloaded");
+        long local = place("local").status().bytes();
+        long all = local + place("offloaded").status().bytes();
+
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort())) {
+            Quotas quotas = client.admin().quotas();
+            quotas.set(Quotas.Entity.NAMESPACE, "default", Map.of(Quotas.Kind.STORED_BYTES, 1L << 30));
+            await().untilAsserted(() -> assertThat(client.admin().balancing().describe().shards().get(0).bytes())
+                    .isEqualTo(local));
+            await().untilAsserted(() -> assertThat(quotas.list().get(0).used()).hasValue(all));
+        }
+    }
+}
