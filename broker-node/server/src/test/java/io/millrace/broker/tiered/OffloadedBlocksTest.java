@@ -12,7 +12,9 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.Quotas;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.v1.AlterTopicConfigRequest;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -50,6 +52,37 @@ final class OffloadedBlocksTest {
     }
 
     @Test
+    void blocksThatExpireSoonAreNotMergedAndLocalOnesComeFirst() {
+        broker.createTopic("orders", 1);
+        setRetention(Duration.ofMinutes(5));
+        for (int i = 1; i <= 32; i++) {
+            publish(broker, "orders", "key", "record");
+            backUp(broker);
+            if (i == 16) {
+                offload("orders");
+            }
+        }
+        assertThat(blocks("orders")).hasSize(32);
+
+        setRetention(Duration.ofDays(7));
+        publish(broker, "orders", "key", "record");
+        backUp(broker);
+
+        List<ExtentRow> blocks = blocks("orders");
+        assertThat(blocks).extracting(ExtentRow::baseOffset).containsExactly(0L, 16L, 32L);
+        assertThat(blocks.get(1).location().position())
+                .isLessThan(blocks.get(0).location().position());
+    }
+
+    private void setRetention(Duration retention) {
+        var unused = broker.admin()
+                .alterTopicConfig(AlterTopicConfigRequest.newBuilder()
+                        .setName("orders")
+                        .putSet("retention.millis", String.valueOf(retention.toMillis()))
+                        .build());
+    }
+
+    @Test
     void offloadedBytesCountForAQuotaButNotForTheBalancer() {
         for (String topic : List.of("offloaded", "local")) {
             broker.createTopic(topic, 1);
@@ -63,7 +96,12 @@ final class OffloadedBlocksTest {
         try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort())) {
             Quotas quotas = client.admin().quotas();
             quotas.set(Quotas.Entity.NAMESPACE, "default", Map.of(Quotas.Kind.STORED_BYTES, 1L << 30));
-            await().untilAsserted(() -> assertThat(client.admin().balancing().describe().shards().get(0).bytes())
+            await().untilAsserted(() -> assertThat(client.admin()
+                            .balancing()
+                            .describe()
+                            .shards()
+                            .get(0)
+                            .bytes())
                     .isEqualTo(local));
             await().untilAsserted(() -> assertThat(quotas.list().get(0).used()).hasValue(all));
         }

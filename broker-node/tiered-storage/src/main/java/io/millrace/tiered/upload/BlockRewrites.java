@@ -9,9 +9,11 @@ import io.millrace.replication.state.tier.BlockPlan;
 import io.millrace.replication.state.tier.BlockPlans;
 import io.millrace.storage.index.ExtentRow;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -71,18 +73,34 @@ final class BlockRewrites {
         return true;
     }
 
+    /**
+     * Local blocks come first. A merge of offloaded ones waits for a request for each, and would leave no time to merge
+     * the local ones before they are offloaded too.
+     */
     private void merge(List<Partition> partitions) {
         long end = run.endOfShare(MERGE_TIME.toNanos());
+        List<Partition> withOffloaded = new ArrayList<>();
         // Each backup begins elsewhere, so that a time that never suffices still reaches all partitions.
         long first = run.newObjectId().random() >>> 2;
         for (int i = 0; i < partitions.size() && !run.hasPassed(end); i++) {
             Partition partition = partitions.get((int) ((first + i) % partitions.size()));
-            for (BlockPlan plan : merges(partition)) {
-                if (!run.hasPassed(end)) {
-                    rewrite(plan);
-                }
+            List<BlockPlan> plans = merges(partition);
+            rewriteUntil(end, plans.stream().filter(plan -> !isOffloaded(plan)));
+            if (plans.stream().anyMatch(BlockRewrites::isOffloaded)) {
+                withOffloaded.add(partition);
             }
         }
+        for (int i = 0; i < withOffloaded.size() && !run.hasPassed(end); i++) {
+            rewriteUntil(end, merges(withOffloaded.get(i)).stream().filter(BlockRewrites::isOffloaded));
+        }
+    }
+
+    private static boolean isOffloaded(BlockPlan merge) {
+        return merge.extents().get(0).isOffloaded();
+    }
+
+    private void rewriteUntil(long endNanos, Stream<BlockPlan> plans) {
+        plans.takeWhile(plan -> !run.hasPassed(endNanos)).forEach(this::rewrite);
     }
 
     /** Leaves out the blocks that can expire before their merge is committed. */
