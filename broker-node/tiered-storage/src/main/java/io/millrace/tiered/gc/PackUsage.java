@@ -6,6 +6,7 @@ import io.millrace.objects.format.Repository;
 import io.millrace.replication.state.snapshot.BlockEntries;
 import io.millrace.replication.state.snapshot.SnapshotMerge;
 import io.millrace.storage.PackId;
+import io.millrace.tiered.repository.PackState;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
@@ -22,7 +23,7 @@ final class PackUsage {
         private int[] positions = new int[2];
         private int blocks;
         private long bytes;
-        private int end;
+        private long neededSize;
         private boolean isFound;
 
         private void add(SnapshotEntry.Block block) {
@@ -31,12 +32,12 @@ final class PackUsage {
             }
             positions[blocks++] = block.getPosition();
             bytes += block.getLength();
-            end = Math.max(end, block.getPosition() + block.getLength());
+            neededSize = Math.max(neededSize, PackState.neededSize(BlockEntries.row(0, block)));
         }
 
         /** Notes the size of the pack in a listing. */
         void found(long size) {
-            isFound = size >= end;
+            isFound = PackState.of(size, neededSize) == PackState.PRESENT;
         }
 
         int blocks() {

@@ -15,6 +15,7 @@ import io.millrace.replication.state.row.EpochRow;
 import io.millrace.storage.PackId;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.tiered.read.StoredBlocks.Content;
+import io.millrace.tiered.repository.PackState;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -73,7 +74,8 @@ public final class BlockVerification implements BlockCheck {
             for (Partition partition : partitions) {
                 shard.blockIndex()
                         .all(partition.handle())
-                        .forEach(block -> suspects.merge(block.location().pack(), StoredBlocks.end(block), Math::max));
+                        .forEach(block ->
+                                suspects.merge(block.location().pack(), PackState.neededSize(block), Math::max));
             }
             for (int repository : suspects.keySet().stream()
                     .map(PackId::repository)
@@ -87,9 +89,11 @@ public final class BlockVerification implements BlockCheck {
                     PackId pack = block.location().pack();
                     if (suspects.containsKey(pack) && pace.next(0)) {
                         long size = sizes.computeIfAbsent(pack, store::size);
-                        if (size < StoredBlocks.end(block)) {
-                            String reason =
-                                    size < 0 ? "the pack does not exist" : "the pack has only " + size + " bytes";
+                        PackState state = PackState.of(size, block);
+                        if (state != PackState.PRESENT) {
+                            String reason = state == PackState.MISSING
+                                    ? "the pack does not exist"
+                                    : "the pack has only " + size + " bytes";
                             report(partition, block, StoredBlocks.lost(block, reason));
                         }
                     }
@@ -106,7 +110,7 @@ public final class BlockVerification implements BlockCheck {
                 if (pack.complete()) {
                     needed.computeIfPresent(
                             new PackId(repository, pack.id().number(), pack.id().random()),
-                            (id, size) -> pack.size() >= size ? null : size);
+                            (id, size) -> PackState.of(pack.size(), size) == PackState.PRESENT ? null : size);
                 }
             }
         }

@@ -12,6 +12,7 @@ import io.millrace.replication.state.tier.Evictions;
 import io.millrace.storage.PackId;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.tiered.repository.PackState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -228,7 +229,8 @@ public final class Evictor {
             Map<PackId, Long> sizes = new HashMap<>();
             Map<Boolean, List<ExtentRow>> isStored = blocks.stream()
                     .collect(Collectors.partitioningBy(block ->
-                            sizes.computeIfAbsent(block.location().pack(), store::size) >= StoredBlocks.end(block)));
+                            PackState.of(sizes.computeIfAbsent(block.location().pack(), store::size), block)
+                                    == PackState.PRESENT));
             drop(Objects.requireNonNull(isStored.get(false)));
             List<ExtentRow> stored = Objects.requireNonNull(isStored.get(true));
             int evicted = isUsable.getAsBoolean() ? shard.blockCommands().evict(stored) : 0;

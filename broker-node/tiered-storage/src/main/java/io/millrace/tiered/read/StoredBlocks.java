@@ -8,6 +8,7 @@ import io.millrace.replication.extent.ExtentReader;
 import io.millrace.replication.extent.ExtentReader.Damage;
 import io.millrace.storage.PackId;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.tiered.repository.PackState;
 import io.millrace.tiered.repository.Repositories;
 import java.nio.ByteBuffer;
 import java.util.function.IntFunction;
@@ -61,9 +62,9 @@ public record StoredBlocks(IntFunction<Repository> repositories, Supplier<@Nulla
         }
     }
 
-    /** Returns the size of a pack; -1: it is missing. */
+    /** Returns the size of a pack, or {@link PackState#NO_SIZE}. */
     long size(PackId pack) {
-        return repository(pack).packSize(Repositories.objectId(pack)).orElse(-1);
+        return repository(pack).packSize(Repositories.objectId(pack)).orElse(PackState.NO_SIZE);
     }
 
     /** Returns why the index of a pack cannot be read; null: it can. */
@@ -82,11 +83,6 @@ public record StoredBlocks(IntFunction<Repository> repositories, Supplier<@Nulla
 
     String key(PackId pack) {
         return repository(pack).packKey(Repositories.objectId(pack));
-    }
-
-    /** Returns the size that a pack needs to contain a block. */
-    static long end(ExtentRow block) {
-        return (long) block.location().position() + block.length();
     }
 
     static Damage lost(ExtentRow block, String reason) {

@@ -3,6 +3,8 @@ package io.millrace.tiered.restore;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
+import io.millrace.replication.state.snapshot.BlockEntries;
+import io.millrace.tiered.repository.PackState;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -24,12 +26,13 @@ final class PackListing {
     @Nullable
     String defect(SnapshotEntry.Block block) {
         ObjectId pack = new ObjectId(block.getPackNumber(), block.getPackRandom());
-        Long size = sizes.computeIfAbsent(block.getRepository(), this::list).get(pack);
-        if (size != null && size >= block.getPosition() + block.getLength()) {
+        long size = sizes.computeIfAbsent(block.getRepository(), this::list).getOrDefault(pack, PackState.NO_SIZE);
+        PackState state = PackState.of(size, BlockEntries.row(0, block));
+        if (state == PackState.PRESENT) {
             return null;
         }
         return "object " + point.repository(block.getRepository()).packKey(pack)
-                + (size == null ? " is missing" : " is truncated");
+                + (state == PackState.MISSING ? " is missing" : " is truncated");
     }
 
     private Map<ObjectId, Long> list(int number) {
