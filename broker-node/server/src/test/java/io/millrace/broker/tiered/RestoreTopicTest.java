@@ -137,7 +137,8 @@ class RestoreTopicTest {
             SOON.until(() -> !consumer.poll(Duration.ofMillis(10)).isEmpty());
             Instant beforeDeletion = backUp();
             var unused = broker.admin()
-                    .deleteTopic(DeleteTopicRequest.newBuilder().setName("orders").build());
+                    .deleteTopic(
+                            DeleteTopicRequest.newBuilder().setName("orders").build());
             restore(backups, Restore.topic("orders", "orders").at(beforeDeletion));
 
             assertThatThrownBy(() -> producer.send(record("orders", "b")).join())
@@ -224,6 +225,19 @@ class RestoreTopicTest {
     }
 
     @Test
+    void aPruneDeletesTheLockOfARestoreAndWhatItKept() {
+        send(client, "orders", "a");
+        client.admin().createTopic(NewTopic.of("other", 1));
+        backUp();
+        restore(backups, Restore.topic("other", "copy"));
+        assertThat(repository().lockIds()).hasSize(1);
+        client.admin().deleteTopic("orders");
+
+        assertThat(backups.prune().locks()).isEmpty();
+        assertThat(repository().packs()).isEmpty();
+    }
+
+    @Test
     void refusesASnapshotThatItCannotReadCompletely() throws IOException {
         send(client, "orders", "a");
         backUp();
@@ -268,7 +282,9 @@ class RestoreTopicTest {
         }
         Restore before = COPY.at(backUp());
         client.admin().eraseKey("orders", key, progress -> {});
-        assertThat(committed(client, "orders")).as("a consumer reaches the log end").isEmpty();
+        assertThat(committed(client, "orders"))
+                .as("a consumer reaches the log end")
+                .isEmpty();
 
         assertRefused(() -> backups.plan(before), ErrorCode.INVALID_REQUEST, "--with-erased-records");
         backUp();

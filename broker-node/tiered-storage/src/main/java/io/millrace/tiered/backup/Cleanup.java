@@ -1,5 +1,6 @@
 package io.millrace.tiered.backup;
 
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.common.Faults;
@@ -119,18 +120,24 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
                 throw Faults.unavailable(Repositories.RESOURCE, "The cluster has changed its repository. Try again.");
             }
         };
-        long deleted = new GarbageCollector(repository, number(repository), check).collect(oldest, () -> {
+        Runnable commit = () -> {
             check.run();
             term.change(BackupCommand.newBuilder().setKeepFrom(oldest.id().number()));
             status.kept(oldest.id());
-        });
+        };
+        long deleted = new GarbageCollector(repository, number(repository), check).collect(oldest, commit);
         if (deleted > 0) {
             LOG.info(
                     "Deleted {} objects that precede restore point {}",
                     deleted,
                     oldest.id().number());
         }
-        ownership().unlockUnused(oldest);
+        BackupState state = term.state();
+        ownership().locks().releaseUnused(state, oldest, () -> {
+            commit.run(); // a former leader would not know of a new restore
+            return term.state().restore().equals(state.restore());
+        });
+        status.locks(repository);
     }
 
     private int number(Repository repository) {
@@ -174,6 +181,5 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
             var unused = ownership().checkedManifests(repository, Long.MAX_VALUE);
             collect(repository, point);
         }
-        status.locks(repository);
     }
 }

@@ -5,13 +5,11 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.BackupRow;
-import io.millrace.objects.format.Lock;
-import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
-import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.tiered.gc.CollectionRules;
+import io.millrace.tiered.gc.OwnLocks;
 import io.millrace.tiered.repository.Repositories;
 import java.util.List;
 import java.util.UUID;
@@ -25,7 +23,6 @@ import org.slf4j.LoggerFactory;
  */
 record RepositoryOwnership(BackupServices services, MetadataTerm term) {
     private static final Logger LOG = LoggerFactory.getLogger(RepositoryOwnership.class);
-    private static final String FENCED = "fenced";
 
     private Repositories repositories() {
         return services.repositories();
@@ -107,28 +104,10 @@ record RepositoryOwnership(BackupServices services, MetadataTerm term) {
     }
 
     private void lock(BackupState state, ObjectId id) {
-        current(state).putLock(new Lock(id, term.clusterId(), term.nowMillis(), FENCED));
+        locks().lockFenced(current(state), id, term.nowMillis());
     }
 
-    /** Deletes the cluster's locks in former repositories that its oldest restore point no longer uses. */
-    void unlockUnused(Manifest oldest) {
-        BackupState state = term.state();
-        for (UUID id : state.repositories()) {
-            Repository former = repositories().get(id);
-            if (oldest.repositories().containsValue(former.id())) {
-                continue;
-            }
-            try {
-                for (ObjectId lock : former.lockIds()) {
-                    if (CollectionRules.isCopyLock(state, lock)) {
-                        former.delete(former.lockKey(lock));
-                    }
-                }
-            } catch (ObjectStoreException e) {
-                if (e.kind() != ObjectStoreException.Kind.NO_STORE) { // an unused repository may be deleted
-                    throw e;
-                }
-            }
-        }
+    OwnLocks locks() {
+        return new OwnLocks(repositories(), term.clusterId());
     }
 }

@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.RestoreEntries;
 import io.millrace.broker.metadata.restore.RestoreChanges;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -13,7 +14,10 @@ import io.millrace.internal.v1.RestoreRow;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.tiered.gc.OwnLocks;
 import io.millrace.tiered.repository.Repositories;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -23,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Performs the restore that the metadata records, while this broker leads the metadata, and deletes its locks when they
- * are no longer needed. A new leader needs no state of the former one. Used by one thread, which it blocks.
+ * Performs the restore that the metadata records, while this broker leads the metadata, and deletes its locks if it
+ * fails. A new leader needs no state of the former one. Used by one thread, which it blocks.
  */
 public final class RestoreCoordinator {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreCoordinator.class);
@@ -39,10 +43,8 @@ public final class RestoreCoordinator {
     private long attemptNanos;
     private long lockCheckNanos;
 
-    /** The state for which the locks were last checked. */
-    private LockCheck checked = new LockCheck(RestoreRow.getDefaultInstance(), 0);
-
-    private record LockCheck(RestoreRow restore, long oldestKept) {}
+    /** The last failed restore whose locks were deleted. */
+    private RestoreRow released = RestoreRow.getDefaultInstance();
 
     /** @param leads whether this broker leads the metadata */
     public RestoreCoordinator(
@@ -62,17 +64,15 @@ public final class RestoreCoordinator {
     /** Does the work that is due. Called periodically; without such work it makes no request. */
     public void tick() {
         BackupState state = cluster.metadata().image().backups();
-        if (state.restore().getState() == RestoreRow.State.NONE
-                || !cluster.leads().getAsBoolean()) {
+        RestoreRow.State latest = state.restore().getState();
+        if (latest == RestoreRow.State.NONE || !cluster.leads().getAsBoolean()) {
             return;
         }
         long now = cluster.nanos().getAsLong();
-        if (state.restore().getState() != RestoreRow.State.RUNNING) {
-            if (now - lockCheckNanos >= 0) {
-                releaseLocks(state);
-            }
-        } else if (now - attemptNanos >= 0) {
+        if (latest == RestoreRow.State.RUNNING && now - attemptNanos >= 0) {
             attempt(state.restore());
+        } else if (latest == RestoreRow.State.FAILED && now - lockCheckNanos >= 0) {
+            releaseFailed(state);
         }
     }
 
@@ -93,15 +93,34 @@ public final class RestoreCoordinator {
         Repository source = repositories.get(IdBytes.id(restore.getRepository()));
         ManifestId manifest = new ManifestId(restore.getBackup(), restore.getTimeMillis(), restore.getToken());
         if (!source.hasManifest(manifest)) {
-            throw RestoreLocks.expired(restore);
+            throw expired(restore);
         }
         RestorePoint point = RestorePoint.read(source, manifest);
         Translation translation = new Translation(point.image(), restore);
         Inventory inventory = Inventory.of(point, translation);
-        locks().take(restore, point, inventory.newestPacks(), wallMillis.getAsLong());
+        lock(restore, point, inventory.newestPacks());
         inventory.requireUsable();
         new RestoreRun(cluster, point, translation, inventory).run();
         LOG.info("Restored {} topic(s) from {}", translation.topics().size(), point);
+    }
+
+    /** @param newestPacks by the number of their repository in the restore point */
+    private void lock(RestoreRow restore, RestorePoint point, Map<Integer, Long> newestPacks) {
+        Map<Repository, Long> numbers = new HashMap<>(Map.of(point.repository(), restore.getBackup()));
+        newestPacks.forEach((repository, pack) -> numbers.merge(point.repository(repository), pack, Math::max));
+        numbers.forEach(
+                (repository, number) -> locks().lockRestored(repository, number, restore, wallMillis.getAsLong()));
+        // Garbage collection deletes a manifest before it lists the locks.
+        if (!point.repository().hasManifest(point.manifest().id())) {
+            throw expired(restore);
+        }
+    }
+
+    private static FaultException expired(RestoreRow restore) {
+        return Faults.failed(
+                ErrorCode.CORRUPT,
+                Repositories.RESOURCE,
+                "Restore point " + restore.getBackup() + " has expired meanwhile. Choose a later one.");
     }
 
     private void failed(RestoreRow restore, Fault fault) {
@@ -128,45 +147,23 @@ public final class RestoreCoordinator {
         return !fault.code().isRetryable() && !ALSO_RETRIED.contains(fault.code());
     }
 
-    /** Garbage collection raises the oldest kept restore point, so the locks are checked about as often as it runs. */
-    private void releaseLocks(BackupState state) {
-        LockCheck check = new LockCheck(state.restore(), state.oldestKept());
-        if (check.equals(checked) || !repositories.isUsable()) {
+    /** Garbage collection deletes the locks of a restore that has succeeded. */
+    private void releaseFailed(BackupState state) {
+        if (state.restore().equals(released) || !repositories.isUsable()) {
             return;
         }
         try {
-            if (state.restore().getState() == RestoreRow.State.FAILED) {
-                locks().releaseFailed(state);
-            }
-            if (state.oldestKept() > state.restore().getEndedAfter()) {
-                releaseUnused(state);
-            }
-            checked = check;
+            locks().releaseFailed(state);
+            released = state.restore();
         } catch (RuntimeException e) {
             LOG.warn("Failed to delete the locks of a restore; will retry: {}", e.getMessage());
             lockCheckNanos = cluster.nanos().getAsLong() + LOCK_RETRY_NANOS;
         }
     }
 
-    private void releaseUnused(BackupState state) {
-        Repository own = repositories.current();
-        own.manifests(state.oldestKept())
-                .findFirst()
-                .map(own::manifest)
-                .ifPresent(oldest -> locks().releaseUnused(
-                                state,
-                                oldest,
-                                () -> cluster.metadata()
-                                        .scale()
-                                        .confirmedImage()
-                                        .backups()
-                                        .restore()
-                                        .equals(state.restore())));
-    }
-
-    private RestoreLocks locks() {
-        return new RestoreLocks(
-                repositories.store(),
-                Objects.requireNonNull(cluster.metadata().image().clusterId()));
+    private OwnLocks locks() {
+        return new OwnLocks(
+                repositories,
+                Objects.requireNonNull(cluster.metadata().image().clusterId()).toString());
     }
 }

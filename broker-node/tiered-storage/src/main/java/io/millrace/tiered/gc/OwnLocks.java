@@ -1,0 +1,80 @@
+package io.millrace.tiered.gc;
+
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.internal.v1.RestoreRow;
+import io.millrace.objects.format.Lock;
+import io.millrace.objects.format.Manifest;
+import io.millrace.objects.format.ObjectId;
+import io.millrace.objects.format.Repository;
+import io.millrace.tiered.repository.Repositories;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
+
+/**
+ * The locks by which a cluster keeps objects from garbage collection: those that it has restored, and those that it wrote
+ * before it was fenced. Methods block on the object store, and are idempotent.
+ */
+public record OwnLocks(Repositories repositories, String clusterId) {
+    private static final String RESTORE = "restore";
+    private static final String FENCED = "fenced";
+
+    /** Keeps the objects of a repository, up to a number, for a restore. */
+    public void lockRestored(Repository repository, long number, RestoreRow restore, long nowMillis) {
+        repository.putLock(new Lock(new ObjectId(number, random(restore)), clusterId, nowMillis, RESTORE));
+    }
+
+    /** @param id from {@link CollectionRules#fenceLock} or {@link CollectionRules#copyLock} */
+    public void lockFenced(Repository repository, ObjectId id, long nowMillis) {
+        repository.putLock(new Lock(id, clusterId, nowMillis, FENCED));
+    }
+
+    /** Deletes the locks of the latest restore, which has failed. */
+    public void releaseFailed(BackupState state) {
+        for (UUID id : state.repositories()) {
+            release(id, lock -> lock.id().random() == random(state.restore()), () -> true);
+        }
+    }
+
+    /**
+     * Deletes the locks that no kept restore point needs.
+     *
+     * @param oldestKept the cluster's oldest restore point; the earlier ones are deleted
+     * @param isLastRestore confirms that no other restore has begun, whose locks a listing may contain
+     */
+    public void releaseUnused(BackupState state, Manifest oldestKept, BooleanSupplier isLastRestore) {
+        RestoreRow restore = state.restore();
+        boolean followsRestore = restore.getState() != RestoreRow.State.RUNNING
+                && oldestKept.id().number() > restore.getEndedAfter();
+        for (UUID id : state.repositories()) {
+            if (id.equals(state.repository(state.current()))
+                    || !oldestKept.repositories().containsValue(id.toString())) {
+                release(
+                        id,
+                        lock -> lock.reason().equals(RESTORE)
+                                ? followsRestore
+                                : CollectionRules.isCopyLock(state, lock.id()),
+                        isLastRestore);
+            }
+        }
+    }
+
+    /** An unused repository may have been deleted. */
+    private void release(UUID id, Predicate<Lock> isUnused, BooleanSupplier confirm) {
+        Repository repository = repositories.get(id);
+        List<Lock> unused = !repository.exists()
+                ? List.of()
+                : repository.locks().stream()
+                        .filter(lock -> lock.clusterId().equals(clusterId) && isUnused.test(lock))
+                        .toList();
+        if (!unused.isEmpty() && confirm.getAsBoolean()) {
+            unused.forEach(lock -> repository.delete(repository.lockKey(lock.id())));
+        }
+    }
+
+    private static long random(RestoreRow restore) {
+        return IdBytes.id(restore.getId()).getLeastSignificantBits();
+    }
+}
