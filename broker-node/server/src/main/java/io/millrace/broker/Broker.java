@@ -16,10 +16,12 @@ import io.millrace.broker.start.Host;
 import io.millrace.broker.start.Listeners;
 import io.millrace.broker.start.OpenWarning;
 import io.millrace.broker.start.StorageMaintenance;
+import io.millrace.broker.start.StoreAccess;
 import io.millrace.broker.start.TieringParts;
 import io.millrace.common.Threads;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.replication.extent.BlockSource;
 import io.millrace.replication.shard.Shard;
 import io.millrace.tiered.TieredStorage;
 import java.util.List;
@@ -50,13 +52,14 @@ public final class Broker implements RunningBroker {
 
     private Broker(BrokerConfig config, Environment environment, StartedParts parts) {
         host = Host.open(config, environment, parts);
-        role = ClusterRole.open(host);
+        StoreAccess store = StoreAccess.open(host);
+        role = ClusterRole.open(host, store == null ? BlockSource.NONE : store.buffer());
         StorageMaintenance.start(host, role);
         core = CoreParts.build(host, role);
         ClusterRole.Active active = role.activate(core);
         core.core().localShards().changed(); // the activation has found the leaders at other brokers
         BalanceParts balance = BalanceParts.start(host, role, core, active.health());
-        TieringParts tiering = TieringParts.start(host, role, core);
+        TieringParts tiering = TieringParts.start(host, role, core, store);
         tieredStorage = tiering.storage();
         listeners = Listeners.open(host, role, core, active, balance, tieredStorage);
         active.register(listeners.entry(), refusal::complete);

@@ -77,7 +77,6 @@ public final class OpenShards implements AutoCloseable {
 
     private volatile @Nullable RatisHost ratis;
     private volatile boolean isClosed;
-    private volatile BlockSource blocks = BlockSource.NONE;
 
     /**
      * What is needed to open shards.
@@ -95,6 +94,7 @@ public final class OpenShards implements AutoCloseable {
             Duration metadataTimeout,
             FailStop failStop,
             Function<UUID, Retention> retention,
+            BlockSource blocks,
             IntFunction<ShardListener> listeners,
             Opening opening) {}
 
@@ -178,11 +178,6 @@ public final class OpenShards implements AutoCloseable {
         directory.noteReplicas(ids); // not before Raft has stored the first members on disk
     }
 
-    /** Sets the source of offloaded blocks, for all shards that are open now or later. */
-    public void readBlocksFrom(BlockSource source) {
-        blocks = source;
-    }
-
     /** Opens the files of a replica; null: it was quarantined. */
     private @Nullable ShardReplica openFiles(int id) {
         try {
@@ -193,7 +188,7 @@ public final class OpenShards implements AutoCloseable {
                                 + (isMember ? ": it will be rebuilt from the other brokers" : ""));
             }
             incoming(id).finish();
-            return ShardReplica.open(id, paths(id), memory, settings, () -> blocks, metadataEvents);
+            return ShardReplica.open(id, paths(id), memory, settings, metadataEvents);
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.FULL) {
                 // Nothing is damaged: a restart after space was freed finds all files unchanged.

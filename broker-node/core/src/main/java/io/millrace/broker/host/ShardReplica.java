@@ -10,7 +10,6 @@ import io.millrace.replication.checkpoint.CheckpointManifest;
 import io.millrace.replication.checkpoint.CheckpointedReplica;
 import io.millrace.replication.checkpoint.Checkpoints;
 import io.millrace.replication.checkpoint.ReplicaPaths;
-import io.millrace.replication.extent.BlockSource;
 import io.millrace.replication.ratis.RaftGroupSpec;
 import io.millrace.replication.ratis.RatisHost;
 import io.millrace.replication.shard.Shard;
@@ -27,7 +26,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,7 +68,6 @@ final class ShardReplica implements AutoCloseable {
             PartitionIndex index,
             SegmentedShardLog log,
             ShardListener listener,
-            Supplier<BlockSource> blocks,
             MetadataMachine.Events events) {
         this.id = id;
         this.paths = paths;
@@ -84,7 +81,7 @@ final class ShardReplica implements AutoCloseable {
                 : new Shard(id, log, index, settings.shard(), settings.time(), settings.nanos(), listener);
         if (shard != null) {
             shard.starts().limitBy(settings.retention());
-            shard.blockLoader().readFrom(blocks);
+            shard.blockLoader().readFrom(settings::blocks);
         }
     }
 
@@ -99,7 +96,6 @@ final class ShardReplica implements AutoCloseable {
             ReplicaPaths paths,
             IndexMemory memory,
             OpenShards.Settings settings,
-            Supplier<BlockSource> blocks,
             MetadataMachine.Events events) {
         PartitionIndex index = PartitionIndexes.open(paths.index(), settings.index(), memory, settings.failStop());
         SegmentedShardLog log = null;
@@ -117,7 +113,7 @@ final class ShardReplica implements AutoCloseable {
                     index.applied().logEnd(),
                     index.liveBytes().keySet(),
                     bytes -> settings.opening().left(id, bytes));
-            return new ShardReplica(id, paths, settings, index, log, listener, blocks, events);
+            return new ShardReplica(id, paths, settings, index, log, listener, events);
         } catch (RuntimeException e) {
             if (log != null) {
                 log.close();

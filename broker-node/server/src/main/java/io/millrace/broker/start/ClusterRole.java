@@ -16,6 +16,7 @@ import io.millrace.broker.repair.OtherReplicas;
 import io.millrace.broker.verify.ReplicaCheck;
 import io.millrace.broker.verify.Verification;
 import io.millrace.error.Fault;
+import io.millrace.replication.extent.BlockSource;
 import io.millrace.storage.index.IndexMemory;
 import java.util.List;
 import java.util.function.Consumer;
@@ -27,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface ClusterRole permits Standalone, ClusterMember {
     /** Joins the cluster, if one is configured, and opens the shards. Joining has no timeout. */
-    static ClusterRole open(Host host) {
+    static ClusterRole open(Host host, BlockSource blocks) {
         IndexMemory memory = host.parts().add("index memory", IndexMemory.small());
         BrokerMetrics.indexes(host.metrics(), memory);
-        ShardOpening shards = new ShardOpening(host, memory);
+        ShardOpening shards = new ShardOpening(host, memory, blocks);
         return host.config().peers().isStandalone() ? Standalone.open(host, shards) : ClusterMember.join(host, shards);
     }
 

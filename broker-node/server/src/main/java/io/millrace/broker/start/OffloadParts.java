@@ -14,21 +14,14 @@ import java.util.concurrent.TimeUnit;
 
 /** The step that lets a broker with an object store offload records, and read, verify and erase them there. */
 final class OffloadParts {
-    /** The read buffer has this fraction of the heap. */
-    private static final int HEAP_PART = 16;
-
     private OffloadParts() {}
 
-    static void start(Host host, ClusterRole role, CoreParts built, Repositories repositories) {
+    static void start(Host host, ClusterRole role, CoreParts built, StoreAccess store) {
         Core core = built.core();
         OpenShards shards = role.own().shards();
+        Repositories repositories = store.repositories();
         StoredBlocks blocks = StoredBlocks.of(repositories);
-        RemoteReadBuffer buffer = new RemoteReadBuffer(
-                blocks,
-                Runtime.getRuntime().maxMemory() / HEAP_PART,
-                host.parts().pool("remote-reads", RemoteReadBuffer.THREADS),
-                host.nanos());
-        shards.readBlocksFrom(buffer);
+        RemoteReadBuffer buffer = store.buffer();
         core.fetches().expectOffloadedRecords();
         BlockVerification verification = new BlockVerification(blocks);
         built.replicaCheck().checkBlocksWith(verification);

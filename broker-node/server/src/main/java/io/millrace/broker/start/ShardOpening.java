@@ -15,6 +15,7 @@ import io.millrace.broker.process.Environment;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.ShardConfig;
 import io.millrace.replication.ShardListener;
+import io.millrace.replication.extent.BlockSource;
 import io.millrace.replication.ratis.RatisConfig;
 import io.millrace.storage.index.IndexConfig;
 import io.millrace.storage.index.IndexMemory;
@@ -32,11 +33,13 @@ final class ShardOpening {
 
     private final Host host;
     private final IndexMemory memory;
+    private final BlockSource blocks;
     private volatile @Nullable OpenShards opened;
 
-    ShardOpening(Host host, IndexMemory memory) {
+    ShardOpening(Host host, IndexMemory memory, BlockSource blocks) {
         this.host = host;
         this.memory = memory;
+        this.blocks = blocks;
     }
 
     /**
@@ -108,6 +111,7 @@ final class ShardOpening {
                 CoreParts.METADATA_TIMEOUT,
                 environment.failStop(),
                 id -> host.topicConfigs().retention(host.view().image().topic(id)),
+                blocks,
                 this::listener,
                 host.opening());
     }

@@ -3,18 +3,13 @@ package io.millrace.broker.start;
 import io.millrace.broker.config.BackupConfig;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.metadata.image.ShardEntry;
-import io.millrace.common.Faults;
-import io.millrace.error.ErrorCode;
-import io.millrace.objects.StoreSettings;
 import io.millrace.objects.s3.S3Settings;
-import io.millrace.objects.store.ObjectStore;
 import io.millrace.tiered.TieredStorage;
 import io.millrace.tiered.backup.BackupCommands;
 import io.millrace.tiered.backup.BackupCoordinator;
 import io.millrace.tiered.backup.BackupMetrics;
 import io.millrace.tiered.backup.BackupServices;
 import io.millrace.tiered.backup.StoreRegistration;
-import io.millrace.tiered.repository.MeteredStore;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.tiered.restore.RestoreCoordinator;
 import io.millrace.tiered.restore.Restores;
@@ -22,6 +17,7 @@ import io.millrace.tiered.upload.Uploads;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The step that starts backups and tiered storage.
@@ -33,22 +29,20 @@ public record TieringParts(TieredStorage storage, Runnable whenRegistered) {
     private static final long PROBE_SECONDS = 10;
     private static final long RESTORE_MILLIS = 200;
 
-    public static TieringParts start(Host host, ClusterRole role, CoreParts built) {
+    /** @param store null: the broker has none */
+    public static TieringParts start(Host host, ClusterRole role, CoreParts built, @Nullable StoreAccess store) {
         BackupConfig config = host.config().backup();
-        StoreSettings settings = config.store();
-        if (settings == null) {
+        if (store == null) {
             // The broker may have had a URL, and other brokers may have one.
             StoreRegistration registration =
                     new StoreRegistration(host.brokerId(), built.core().metadata(), null);
             return new TieringParts(TieredStorage.OFF, () -> keepRegistered(registration, built.timers()));
         }
         StartedParts parts = host.parts();
-        ObjectStore store =
-                parts.add("object store", new MeteredStore(open(host, settings), host.metrics(), host.nanos()));
-        Repositories repositories = new Repositories(store, settings.url(), host.view()::image);
+        Repositories repositories = store.repositories();
         StoreRegistration registration =
                 new StoreRegistration(host.brokerId(), built.core().metadata(), repositories);
-        OffloadParts.start(host, role, built, repositories);
+        OffloadParts.start(host, role, built, store);
         ScheduledExecutorService timers = parts.timers("object-store");
         BackupServices services = new BackupServices(
                 repositories,
@@ -57,7 +51,7 @@ public record TieringParts(TieredStorage storage, Runnable whenRegistered) {
                 config.interval(),
                 config.retention(),
                 // In a directory, deleting the temporary file of a write makes that write fail.
-                settings.url().startsWith("s3://") ? S3Settings.TIMEOUT : Duration.ZERO,
+                repositories.url().startsWith("s3://") ? S3Settings.TIMEOUT : Duration.ZERO,
                 host.environment().random(),
                 host.nanos());
         BackupCoordinator coordinator = backups(host, role, services);
@@ -79,14 +73,6 @@ public record TieringParts(TieredStorage storage, Runnable whenRegistered) {
                         continueRestores.run();
                     });
                 });
-    }
-
-    private static ObjectStore open(Host host, StoreSettings settings) {
-        try {
-            return host.environment().objectStores().apply(settings);
-        } catch (IllegalArgumentException e) {
-            throw Faults.failed(ErrorCode.INVALID_CONFIG, "object-store.url", String.valueOf(e.getMessage()), e);
-        }
     }
 
     private static BackupCoordinator backups(Host host, ClusterRole role, BackupServices services) {
