@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "cancel",
-        header = "End the running restore.",
+        header = "Cancel the running restore.",
         description = "Deletes the topics that it has created. The backup is not changed. Requires an administrator.",
         footer = {"", "Examples:", "  millrace backup cancel"})
 final class BackupCancelCommand extends ClientCommand {

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "init",
-        header = "Continue in a new repository.",
+        header = "Continue backups in a new repository.",
         description = "Use it if the cluster is fenced, or if its repository was lost. The first repository is created"
                 + " without this command. The cluster copies its records to the new repository in the background."
                 + " Requires an administrator.",

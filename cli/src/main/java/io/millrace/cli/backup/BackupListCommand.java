@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "list",
         header = "List the repositories in the object store, or the restore points of one.",
-        description = "Each cluster writes to a repository of its own. Requires an administrator.",
+        description = "Each cluster writes to its own repository. Requires an administrator.",
         footer = {
             "",
             "Examples:",

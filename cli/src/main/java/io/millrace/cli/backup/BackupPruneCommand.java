@@ -10,9 +10,9 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "prune",
-        header = "Delete all earlier restore points, and with them erased records.",
+        header = "Delete all earlier restore points, to remove erased records now.",
         description = "Takes a restore point without erased records, and deletes every object that it does not need."
-                + " This takes minutes. Requires an administrator.",
+                + " This can take several minutes. Requires an administrator.",
         footer = {"", "Examples:", "  millrace backup prune --yes", "", "Exits with 4 if a lock keeps older objects."})
 final class BackupPruneCommand extends ClientCommand {
     @Option(

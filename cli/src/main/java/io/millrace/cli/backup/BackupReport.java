@@ -18,7 +18,7 @@ public final class BackupReport {
 
     private BackupReport() {}
 
-    /** Returns from when to when a restore is possible. */
+    /** Returns the time range that can be restored. */
     public static String window(Backups.Status status) {
         Backups.RestorePoint oldest = status.oldest();
         Backups.RestorePoint newest = status.newest();

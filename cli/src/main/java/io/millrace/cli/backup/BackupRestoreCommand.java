@@ -49,7 +49,7 @@ final class BackupRestoreCommand extends ListingCommand {
             names = "--at",
             paramLabel = "TIME",
             description = "Use the newest restore point at or before this time, such as 2026-03-01T09:30Z or -1h."
-                    + " Default: the newest of all.")
+                    + " Default: the newest.")
     private @Nullable String at;
 
     @Mixin

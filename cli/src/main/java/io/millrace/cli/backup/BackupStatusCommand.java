@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 
 @Command(
         name = "status",
-        header = "Show from when to when a restore is possible.",
+        header = "Show the time range that can be restored.",
         description = "Also shows the lag, the last error, pending erasures, locks and the latest restore. Requires the"
                 + " monitor permission.",
         footer = {"", "Examples:", "  millrace backup status", "  millrace backup status -o json"})

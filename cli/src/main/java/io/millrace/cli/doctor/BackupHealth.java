@@ -34,7 +34,7 @@ final class BackupHealth {
         try {
             return Optional.of(broker.admin().backups().testStore());
         } catch (RetriableException | IndeterminateException e) {
-            return Optional.of(new Backups.StoreTest("the test did not end: " + e.getMessage(), List.of()));
+            return Optional.of(new Backups.StoreTest("the test did not finish: " + e.getMessage(), List.of()));
         } catch (MillraceException e) {
             return Optional.empty();
         }
@@ -52,7 +52,7 @@ final class BackupHealth {
         if (lag.compareTo(LATE.plusMillis(status.intervalMillis())) > 0) {
             return Finding.warning(
                     "backup",
-                    window + "; the changes of the last " + Figures.duration(lag) + " are missing",
+                    window + "; the changes of the last " + Figures.duration(lag) + " are not backed up",
                     SEE_STATUS);
         }
         return Finding.ok("backup", window);

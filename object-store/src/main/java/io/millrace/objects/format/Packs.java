@@ -33,7 +33,7 @@ public final class Packs {
         }
         ByteBuffer header = ByteBuffer.wrap(store.get(key, 0, HEADER_BYTES));
         if (header.getInt() != MAGIC) {
-            throw ObjectStoreException.damaged(key, "it does not begin as a pack");
+            throw ObjectStoreException.damaged(key, "it has no pack header");
         }
         Repository.checkFormat(key, header.getInt());
         ByteBuffer trailer = ByteBuffer.wrap(store.get(key, size - TRAILER_BYTES, TRAILER_BYTES));
@@ -41,7 +41,7 @@ public final class Packs {
         int checksum = trailer.getInt();
         long position = size - TRAILER_BYTES - length;
         if (trailer.getInt() != MAGIC || length < 0 || length > MAX_INDEX_BYTES || position < HEADER_BYTES) {
-            throw ObjectStoreException.damaged(key, "it does not end as a pack, so it may be truncated");
+            throw ObjectStoreException.damaged(key, "it has no pack trailer, so it may be truncated");
         }
         byte[] index = length == 0 ? new byte[0] : store.get(key, position, length);
         if (checksum(ByteBuffer.wrap(index)) != checksum) {

@@ -12,7 +12,7 @@ public record BackupMetrics(BackupCoordinator coordinator) {
     public void register(Metrics metrics) {
         metrics.gauge(
                 "millrace.backup.lag.seconds",
-                "Maximum age of a change that is in no restore point",
+                "Maximum age of a change that is not backed up",
                 of(status -> status.getLagMillis() / MILLIS));
         metrics.gauge(
                 "millrace.backup.interval.seconds",

@@ -166,7 +166,7 @@ final class BackupSequence {
                 Iterable<String> causes = Iterables.concat(snapshot.failures(), snapshot.misses());
                 throw Faults.unavailable(
                         Repositories.RESOURCE,
-                        "The backup has no restore point. "
+                        "The backup failed to create a restore point. "
                                 + String.join(" ", Iterables.limit(causes, MAX_SHOWN_CAUSES)));
             }
         }

@@ -59,7 +59,8 @@ public final class StoreRegistration {
         if (current == readable) {
             return;
         }
-        String problem = "object-store.url is not set, so this broker cannot serve offloaded records, and backups wait";
+        String problem =
+                "object-store.url is not set, so this broker cannot serve offloaded records, and backups are paused";
         try {
             if (repositories != null) {
                 var unused = repositories.get(current).clusterId();

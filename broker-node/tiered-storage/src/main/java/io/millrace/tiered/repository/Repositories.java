@@ -96,7 +96,7 @@ public record Repositories(ObjectStore store, String url, Supplier<ClusterImage>
                 return Fault.of(
                         ErrorCode.INVALID_CONFIG,
                         RESOURCE,
-                        "Backups wait, because broker " + broker.id() + " has registered "
+                        "Backups are paused, because broker " + broker.id() + " has registered "
                                 + (other == null ? "no object-store.url" : "the object-store.url " + other)
                                 + ". Start all brokers with the same value, such as " + url + ".");
             }

@@ -22,10 +22,10 @@ function findingsOf({ state, error, lagMillis, intervalMillis }) {
     const advice = 'A copy of this cluster writes to the same repository, or its disks were rolled back. Run: millrace backup init';
     return [{ tone: 'bad', text: 'Backups have stopped.', advice }];
   }
-  if (error) return [{ tone: 'bad', text: state === 'WAITING' ? 'Backups cannot begin.' : 'Backups are failing.', advice: error }];
+  if (error) return [{ tone: 'bad', text: state === 'WAITING' ? 'Backups cannot start.' : 'Backups are failing.', advice: error }];
   if (Number(lagMillis) <= LATE_MILLIS + Number(intervalMillis)) return [];
   const advice = 'Check that all shards have a leader, and that the object store keeps up with the writes.';
-  return [{ tone: 'warn', text: `The changes of the last ${duration(lagMillis)} are in no backup.`, advice }];
+  return [{ tone: 'warn', text: `The changes of the last ${duration(lagMillis)} are not backed up.`, advice }];
 }
 
 /**
