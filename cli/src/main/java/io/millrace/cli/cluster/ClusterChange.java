@@ -6,6 +6,7 @@ import io.millrace.cli.command.Quantities;
 import io.millrace.cli.output.Figures;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
 import io.millrace.client.RetriableException;
 import io.millrace.text.Durations;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
 /** A command that changes which brokers have replicas, and shows the moves that result. */
@@ -39,10 +41,22 @@ abstract class ClusterChange extends ClientCommand {
     /** Prints the planned moves, and waits for them if {@code --wait} is set. */
     protected final ExitCode follow(MillraceClient client, String what, List<ClusterDescription.Move> moves)
             throws InterruptedException {
-        print(what
-                + (moves.isEmpty() ? ": no shards to move" : ": " + Figures.count(moves.size(), "shard") + " to move"));
+        print(what + ": " + summary(moves, () -> client.admin().describeCluster()));
         byShard(moves, ClusterChange::route).forEach(line -> print("  " + line));
         return isWaiting ? await(client) : ExitCode.OK;
+    }
+
+    static String summary(List<ClusterDescription.Move> moves, Supplier<ClusterDescription> cluster) {
+        if (!moves.isEmpty()) {
+            return Figures.count(moves.size(), "shard") + " to move";
+        }
+        try {
+            return isWhole(cluster.get())
+                    ? "no shards to move"
+                    : "a shard has no leader, so replicas may still have to move; see 'millrace cluster status'";
+        } catch (MillraceException e) {
+            return "cannot check whether replicas have to move: " + e.getMessage(); // the change itself has succeeded
+        }
     }
 
     /** Returns the progress of what {@code --wait} waits for besides replicas; nothing if it is done. */

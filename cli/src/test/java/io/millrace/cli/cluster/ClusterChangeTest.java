@@ -59,6 +59,12 @@ final class ClusterChangeTest {
     }
 
     @Test
+    void aShardWithoutALeaderMayStillHaveToMove() {
+        assertThat(ClusterChange.summary(List.of(), () -> cluster(1, true))).isEqualTo("no shards to move");
+        assertThat(ClusterChange.summary(List.of(), () -> cluster(-1, true))).startsWith("a shard has no leader");
+    }
+
+    @Test
     void theAbsenceOfMovesCountsOnlyIfEveryLeaderHasResponded() {
         assertThat(ClusterChange.isWhole(cluster(1, true))).isTrue();
         assertThat(ClusterChange.isWhole(cluster(1, false))).isFalse();
