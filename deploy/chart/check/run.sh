@@ -16,6 +16,9 @@ for values in open.yaml everything.yaml grpc-only.yaml; do
         found=$(grep -cE -- "- (name|port): $protocol\$" node_modules/rendered.yaml || true)
         [ "$found" = "$expected" ] || { echo "$values: the port $protocol occurs $found times, not $expected" >&2 && exit 1; }
     done
+    expected=$([ "$values" = everything.yaml ] && echo 2 || echo 0)
+    found=$(grep -cE -- ' (serviceAccountName: millrace|name: millrace-s3)$' node_modules/rendered.yaml || true)
+    [ "$found" = "$expected" ] || { echo "$values: $found credentials of the object store, not $expected" >&2 && exit 1; }
 done
 UPGRADE=1 render >node_modules/rendered.yaml
 node validate.mjs <node_modules/rendered.yaml
