@@ -7,7 +7,7 @@ import java.util.OptionalLong;
 
 /**
  * Immutable objects with strongly consistent reads and listings. Thread-safe. Every call blocks, and fails with an
- * {@link ObjectStoreException}. It is repeated only if the server asks for that.
+ * {@link ObjectStoreException}. It is repeated only if the server requests that.
  *
  * <p>A key consists of names separated by slashes. A name has letters, digits, {@code -} and {@code .}, and does not
  * begin with a dot.
