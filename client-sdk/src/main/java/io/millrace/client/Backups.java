@@ -162,10 +162,14 @@ public final class Backups {
         return awaited(BackupCalls.INIT, InitRepositoryRequest.getDefaultInstance());
     }
 
-    /** The first call finds a broker within the client's usual timeout. */
+    /** The first call finds a broker. A failure is retried only within the client's usual timeout. */
     private <Q> Status awaited(Unary<Q, BackupStatus> call, Q request) {
         var unused = status();
-        return BackupWire.status(new UnaryCalls(brokers.cluster(), LONG_TIMEOUT_NANOS).call(call, request));
+        try {
+            return BackupWire.status(brokers.cluster().rpc().await(call, request, brokers.timeoutNanos(), LONG_TIMEOUT_NANOS));
+        } catch (FaultException e) {
+            throw Failures.of(e);
+        }
     }
 
     /** Verifies a restore point and returns what restoring it would do. Changes nothing. */

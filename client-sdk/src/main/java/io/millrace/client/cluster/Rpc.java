@@ -72,6 +72,21 @@ public final class Rpc {
             @Nullable BrokerAddress first,
             long timeoutNanos,
             Consumer<BrokerAddress> answered) {
+        return call(unary, request, first, timeoutNanos, 0, answered);
+    }
+
+    /** For a call that takes long: it is retried only within the timeout, but each attempt has {@code waitNanos}. */
+    public <Q, R> R await(Unary<Q, R> unary, Q request, long timeoutNanos, long waitNanos) {
+        return call(unary, request, null, timeoutNanos, waitNanos, broker -> {});
+    }
+
+    private <Q, R> R call(
+            Unary<Q, R> unary,
+            Q request,
+            @Nullable BrokerAddress first,
+            long timeoutNanos,
+            long waitNanos,
+            Consumer<BrokerAddress> answered) {
         long deadline = nanos.getAsLong() + timeoutNanos;
         BrokerAddress to = first == null ? brokers.current() : first;
         int failures = 0;
@@ -80,7 +95,7 @@ public final class Rpc {
             Connection connection = connections.to(to);
             failures++;
             try {
-                R response = connection.call(unary, request, attemptNanos(unary, failures, deadline));
+                R response = connection.call(unary, request, Math.max(waitNanos, attemptNanos(unary, failures, deadline)));
                 brokers.up(to);
                 answered.accept(to);
                 return response;
