@@ -1,5 +1,6 @@
 package io.millrace.cli.command;
 
+import java.util.List;
 import io.millrace.client.MillraceException;
 import io.millrace.error.Effect;
 import java.io.FileNotFoundException;
@@ -72,7 +73,8 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             case OFFSET_OUT_OF_RANGE ->
                 "Show the available offsets with 'millrace topic describe TOPIC', or use --from start to"
                         + " read from the earliest one.";
-            case SHARD_UNAVAILABLE, DEADLINE_EXCEEDED, NOT_LEADER, STOPPING -> unreached(text(failure), bootstrap);
+            case SHARD_UNAVAILABLE, DEADLINE_EXCEEDED, NOT_LEADER, STOPPING ->
+                isOfObjectStore(failure) ? "" : unreached(text(failure), bootstrap);
             case UNAUTHENTICATED ->
                 text(failure).contains("accepts only TLS")
                         ? "Use --ca to specify the CA certificate (ca.pem). On the broker's host, the owner of the"
@@ -87,6 +89,11 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             hint = (hint + " The operation may still have taken effect; check before you retry.").trim();
         }
         return new ErrorReport(exitCode(failure), text(failure), hint);
+    }
+
+    /** A broker has reported the failure, so it is reachable. */
+    private static boolean isOfObjectStore(MillraceException failure) {
+        return List.of("backup", "object-store").contains(failure.resource()) || text(failure).contains("object store");
     }
 
     private static String unreached(String message, String bootstrap) {

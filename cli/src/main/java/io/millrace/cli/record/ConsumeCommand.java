@@ -1,5 +1,6 @@
 package io.millrace.cli.record;
 
+import java.time.Duration;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
@@ -162,7 +163,9 @@ public final class ConsumeCommand extends ClientCommand {
             topic = client.queues().describe(queue).queue().topic();
         }
         List<TopicPartition> chosen = chosen(client);
-        ConsumerConfig config = client.config().consumer();
+        ConsumerConfig config = client.config().consumer().toBuilder()
+                .troubleTimeout(follow ? Duration.ZERO : client.config().requestTimeout())
+                .build();
         if (uncommitted) {
             config = config.toBuilder()
                     .isolation(ConsumerConfig.Isolation.READ_UNCOMMITTED)
