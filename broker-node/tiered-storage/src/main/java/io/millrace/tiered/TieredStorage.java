@@ -1,5 +1,7 @@
 package io.millrace.tiered;
 
+import io.millrace.broker.metadata.image.ClusterImage;
+import java.util.function.Supplier;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
@@ -25,16 +27,16 @@ import org.jspecify.annotations.Nullable;
  * safe; calls block, and fail with a {@link io.millrace.error.FaultException}.
  */
 public final class TieredStorage {
-    /** That of a broker without an object store. */
-    public static final TieredStorage OFF = new TieredStorage(null);
-
     private final @Nullable Parts parts;
+    private final Supplier<ClusterImage> image;
 
     /** What a broker with an object store has. */
     public record Parts(
             Repositories repositories, StoreRegistration registration, BackupCommands commands, Restores restores) {}
 
-    public TieredStorage(@Nullable Parts parts) {
+    /** @param parts null: the broker has no object store */
+    public TieredStorage(Supplier<ClusterImage> image, @Nullable Parts parts) {
+        this.image = image;
         this.parts = parts;
     }
 
@@ -50,9 +52,12 @@ public final class TieredStorage {
 
     public BackupStatus status(Caller caller) {
         caller.require(Operation.MONITOR, Resource.CLUSTER);
-        return parts == null
-                ? BackupStatus.getDefaultInstance()
-                : parts.commands().status();
+        if (parts != null) {
+            return parts.commands().status();
+        }
+        return BackupStatus.newBuilder()
+                .setError(image.get().backups().current() == 0 ? "" : "The cluster has a repository, but this broker has no object-store.url, so it cannot serve offloaded records.")
+                .build();
     }
 
     /** Takes a restore point that has every change before the call. */

@@ -31,6 +31,9 @@ public final class BackupReport {
         List<String> lines = new ArrayList<>();
         if (status.state() == Backups.State.OFF) {
             add(lines, "state", "off; set object-store.url on all brokers to take backups");
+            if (!status.error().isEmpty()) {
+                add(lines, "warning", status.error());
+            }
             return lines;
         }
         boolean isFenced = status.state() == Backups.State.FENCED;

@@ -1,5 +1,6 @@
 package io.millrace.cli.backup;
 
+import io.millrace.error.ErrorCode;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
@@ -97,7 +98,17 @@ final class BackupRestoreCommand extends ListingCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
         Backups backups = client.admin().backups();
-        return isDryRun ? dryRun(backups) : restore(backups);
+        try {
+            return isDryRun ? dryRun(backups) : restore(backups);
+        } catch (MillraceException e) {
+            if (e.code() == ErrorCode.TOPIC_ALREADY_EXISTS && topic != null) {
+                throw new CliException(
+                        ExitCode.REFUSED,
+                        "topic " + (newName == null ? topic : newName) + " exists, and a restore overwrites nothing; choose another name with --as",
+                        e);
+            }
+            throw e;
+        }
     }
 
     private ExitCode dryRun(Backups backups) {

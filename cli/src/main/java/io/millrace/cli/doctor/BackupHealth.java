@@ -20,10 +20,10 @@ final class BackupHealth {
 
     private BackupHealth() {}
 
-    /** Returns nothing if backups are off, the brokers are too old, or the user may not see them. */
+    /** Returns nothing if the cluster never had backups, the brokers are too old, or the user may not see them. */
     static Optional<Backups.Status> query(MillraceClient client) {
         try {
-            return Optional.of(client.admin().backups().status()).filter(status -> status.state() != Backups.State.OFF);
+            return Optional.of(client.admin().backups().status()).filter(status -> status.state() != Backups.State.OFF || !status.error().isEmpty());
         } catch (MillraceException e) {
             return Optional.empty();
         }
@@ -41,6 +41,9 @@ final class BackupHealth {
     }
 
     static Finding judge(Backups.Status status) {
+        if (status.state() == Backups.State.OFF) {
+            return Finding.warning("backup", status.error(), "Set object-store.url again if a topic has offloaded records.");
+        }
         String window = (status.newest() == null ? "" : "restorable ") + BackupReport.window(status);
         Duration lag = Duration.ofMillis(status.lagMillis());
         if (status.state() == Backups.State.FENCED) {

@@ -46,6 +46,7 @@ class BackupHealthTest {
     @Test
     void reportsLagFailuresAndAFence() {
         assertThat(judge(State.ACTIVE, Duration.ofMinutes(20), "").verdict()).isEqualTo(Verdict.WARNING);
+        assertThat(judge(State.OFF, Duration.ZERO, "no URL").verdict()).isEqualTo(Verdict.WARNING);
         assertThat(judge(State.WAITING, Duration.ZERO, "no bucket"))
                 .matches(one -> one.verdict() == Verdict.BAD && one.found().endsWith("no bucket"));
         assertThat(judge(State.FENCED, Duration.ZERO, "fenced").advice()).contains("millrace backup init");

@@ -1,5 +1,7 @@
 package io.millrace.it.backup;
 
+import static io.millrace.it.backup.Acceptance.EVENTUALLY;
+import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -97,6 +99,31 @@ class BackupCommandsTest {
             Files.move(store, directory.resolve("unmounted"));
             assertThat(run(cli, 5, "backup list")).contains(store + " of the object store does not exist");
             assertThat(storeError(broker)).contains("Mount or create it");
+        }
+    }
+
+    @Test
+    void commandsNameAnUnusableStoreAndDoNotHang() throws IOException {
+        Path store = Files.createDirectory(directory.resolve("store"));
+        Path data = directory.resolve("data");
+        try (TestBroker broker = TestBroker.start(data, "object-store.url=" + store, "backup.interval=1d")) {
+            CliTool cli = cli(broker);
+            run(cli, 0, "topic create orders --partitions 1");
+            produce(cli, "one");
+            run(cli, 0, "backup create");
+            run(cli, 0, "backup restore --topic orders --as offloaded");
+            assertThat(run(cli, 5, "backup restore --topic orders")).contains("--as").doesNotContain("topic create");
+
+            Files.move(store, directory.resolve("unmounted"));
+            for (String command : List.of("backup create", "consume offloaded")) {
+                // A busy machine may exceed the short timeout in another call.
+                EVENTUALLY.untilAsserted(() -> assertThat(run(cli, 4, command + " --timeout 2"))
+                        .contains("Mount or create it")
+                        .doesNotContain("Is a broker running"));
+            }
+        }
+        try (TestBroker broker = TestBroker.start(data)) {
+            assertThat(run(cli(broker), 0, "backup status")).contains("off;", "cannot serve offloaded records");
         }
     }
 

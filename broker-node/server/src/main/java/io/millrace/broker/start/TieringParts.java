@@ -36,7 +36,7 @@ public record TieringParts(TieredStorage storage, Runnable whenRegistered) {
             // The broker may have had a URL, and other brokers may have one.
             StoreRegistration registration =
                     new StoreRegistration(host.brokerId(), built.core().metadata(), null);
-            return new TieringParts(TieredStorage.OFF, () -> keepRegistered(registration, built.timers()));
+            return new TieringParts(new TieredStorage(host.view()::image, null), () -> keepRegistered(registration, built.timers()));
         }
         StartedParts parts = host.parts();
         Repositories repositories = store.repositories();
@@ -57,7 +57,7 @@ public record TieringParts(TieredStorage storage, Runnable whenRegistered) {
         BackupCoordinator coordinator = backups(host, role, services);
         Runnable continueRestores = restores(host, role, built, repositories);
         return new TieringParts(
-                new TieredStorage(new TieredStorage.Parts(
+                new TieredStorage(host.view()::image, new TieredStorage.Parts(
                         repositories,
                         registration,
                         new BackupCommands(services),
