@@ -88,6 +88,11 @@ public final class Fetches {
         hasObjectStore = true;
     }
 
+    /** Whether this broker was started with an object store. */
+    public boolean hasObjectStore() {
+        return hasObjectStore;
+    }
+
     /** Ends the wait of all sessions, now and in future. */
     public void stopWaiting() {
         isStopping = true;

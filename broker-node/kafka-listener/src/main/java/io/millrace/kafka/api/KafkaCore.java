@@ -1,5 +1,6 @@
 package io.millrace.kafka.api;
 
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.cluster.LeaderTable;
@@ -183,7 +184,7 @@ public record KafkaCore(
         return new TopicSettings(
                 core.topics().configs(),
                 image().replication() / 2 + 1,
-                image().backups().current() != 0);
+                image().backups().current() != 0 || (core.fetches().hasObjectStore() && image().formats() >= Formats.THIRD));
     }
 
     static Uuid id(Topic topic) {
