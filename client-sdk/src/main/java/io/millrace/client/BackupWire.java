@@ -35,7 +35,8 @@ final class BackupWire {
                                 lock.getKey(),
                                 lock.getNumber(),
                                 lock.getCluster(),
-                                Instant.ofEpochMilli(lock.getCreatedMillis())))
+                                Instant.ofEpochMilli(lock.getCreatedMillis()),
+                                lock.getOwn()))
                         .toList(),
                 wire.getLiveBytes(),
                 wire.getDeadBytes(),

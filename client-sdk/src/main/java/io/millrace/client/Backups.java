@@ -93,8 +93,9 @@ public final class Backups {
      *
      * @param key the file or object, relative to the URL
      * @param cluster the id of the cluster that needs the objects
+     * @param own whether this cluster holds it for a restore. It then deletes the lock itself
      */
-    public record Lock(String key, long number, String cluster, Instant created) {}
+    public record Lock(String key, long number, String cluster, Instant created, boolean own) {}
 
     /**
      * The objects that one cluster has written.
@@ -166,7 +167,8 @@ public final class Backups {
     private <Q> Status awaited(Unary<Q, BackupStatus> call, Q request) {
         var unused = status();
         try {
-            return BackupWire.status(brokers.cluster().rpc().await(call, request, brokers.timeoutNanos(), LONG_TIMEOUT_NANOS));
+            return BackupWire.status(
+                    brokers.cluster().rpc().await(call, request, brokers.timeoutNanos(), LONG_TIMEOUT_NANOS));
         } catch (FaultException e) {
             throw Failures.of(e);
         }

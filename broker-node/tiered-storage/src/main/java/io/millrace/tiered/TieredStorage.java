@@ -1,11 +1,10 @@
 package io.millrace.tiered;
 
-import io.millrace.broker.metadata.image.ClusterImage;
-import java.util.function.Supplier;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.BackupStatus;
@@ -20,6 +19,7 @@ import io.millrace.tiered.restore.RestoreRequest;
 import io.millrace.tiered.restore.Restores;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +56,10 @@ public final class TieredStorage {
             return parts.commands().status();
         }
         return BackupStatus.newBuilder()
-                .setError(image.get().backups().current() == 0 ? "" : "The cluster has a repository, but this broker has no object-store.url, so it cannot serve offloaded records.")
+                .setError(
+                        image.get().backups().current() == 0
+                                ? ""
+                                : "The cluster has a repository, but this broker has no object-store.url, so it cannot serve offloaded records.")
                 .build();
     }
 

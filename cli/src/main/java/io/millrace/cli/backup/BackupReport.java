@@ -77,8 +77,11 @@ public final class BackupReport {
             add(
                     lines,
                     "lock",
-                    "cluster " + lock.cluster() + " keeps restore point " + lock.number() + " since " + lock.created()
-                            + "; if that cluster no longer exists, delete " + status.url() + "/" + lock.key());
+                    (lock.own() ? "this cluster" : "cluster " + lock.cluster()) + " keeps restore point "
+                            + lock.number() + " since " + lock.created()
+                            + (lock.own()
+                                    ? " for a restore, and deletes the lock itself"
+                                    : "; if that cluster no longer exists, delete " + status.url() + "/" + lock.key()));
         }
         Restore.Progress restore = status.restore();
         if (restore != null) {

@@ -1,6 +1,5 @@
 package io.millrace.cli.backup;
 
-import io.millrace.error.ErrorCode;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
@@ -12,6 +11,7 @@ import io.millrace.client.Backups;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.Restore;
+import io.millrace.error.ErrorCode;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -104,7 +104,8 @@ final class BackupRestoreCommand extends ListingCommand {
             if (e.code() == ErrorCode.TOPIC_ALREADY_EXISTS && topic != null) {
                 throw new CliException(
                         ExitCode.REFUSED,
-                        "topic " + (newName == null ? topic : newName) + " exists, and a restore overwrites nothing; choose another name with --as",
+                        "topic " + (newName == null ? topic : newName)
+                                + " exists, and a restore overwrites nothing; choose another name with --as",
                         e);
             }
             throw e;

@@ -1,6 +1,5 @@
 package io.millrace.cli.command;
 
-import java.util.List;
 import io.millrace.client.MillraceException;
 import io.millrace.error.Effect;
 import java.io.FileNotFoundException;
@@ -8,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,7 +93,8 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
 
     /** A broker has reported the failure, so it is reachable. */
     private static boolean isOfObjectStore(MillraceException failure) {
-        return List.of("backup", "object-store").contains(failure.resource()) || text(failure).contains("object store");
+        return List.of("backup", "object-store").contains(failure.resource())
+                || text(failure).contains("object store");
     }
 
     private static String unreached(String message, String bootstrap) {

@@ -23,7 +23,9 @@ final class BackupHealth {
     /** Returns nothing if the cluster never had backups, the brokers are too old, or the user may not see them. */
     static Optional<Backups.Status> query(MillraceClient client) {
         try {
-            return Optional.of(client.admin().backups().status()).filter(status -> status.state() != Backups.State.OFF || !status.error().isEmpty());
+            return Optional.of(client.admin().backups().status())
+                    .filter(status -> status.state() != Backups.State.OFF
+                            || !status.error().isEmpty());
         } catch (MillraceException e) {
             return Optional.empty();
         }
@@ -42,7 +44,8 @@ final class BackupHealth {
 
     static Finding judge(Backups.Status status) {
         if (status.state() == Backups.State.OFF) {
-            return Finding.warning("backup", status.error(), "Set object-store.url again if a topic has offloaded records.");
+            return Finding.warning(
+                    "backup", status.error(), "Set object-store.url again if a topic has offloaded records.");
         }
         String window = (status.newest() == null ? "" : "restorable ") + BackupReport.window(status);
         Duration lag = Duration.ofMillis(status.lagMillis());

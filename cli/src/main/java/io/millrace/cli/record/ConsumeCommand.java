@@ -1,6 +1,5 @@
 package io.millrace.cli.record;
 
-import java.time.Duration;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
@@ -18,6 +17,7 @@ import io.millrace.client.PartitionDescription;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

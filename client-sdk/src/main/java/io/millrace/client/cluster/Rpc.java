@@ -95,7 +95,8 @@ public final class Rpc {
             Connection connection = connections.to(to);
             failures++;
             try {
-                R response = connection.call(unary, request, Math.max(waitNanos, attemptNanos(unary, failures, deadline)));
+                R response =
+                        connection.call(unary, request, Math.max(waitNanos, attemptNanos(unary, failures, deadline)));
                 brokers.up(to);
                 answered.accept(to);
                 return response;

@@ -1,7 +1,6 @@
 package io.millrace.it.backup;
 
 import static io.millrace.it.backup.Acceptance.EVENTUALLY;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -16,6 +15,7 @@ import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -112,7 +112,9 @@ class BackupCommandsTest {
             produce(cli, "one");
             run(cli, 0, "backup create");
             run(cli, 0, "backup restore --topic orders --as offloaded");
-            assertThat(run(cli, 5, "backup restore --topic orders")).contains("--as").doesNotContain("topic create");
+            assertThat(run(cli, 5, "backup restore --topic orders"))
+                    .contains("--as")
+                    .doesNotContain("topic create");
 
             Files.move(store, directory.resolve("unmounted"));
             for (String command : List.of("backup create", "consume offloaded")) {

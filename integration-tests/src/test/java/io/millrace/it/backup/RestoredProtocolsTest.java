@@ -90,11 +90,14 @@ class RestoredProtocolsTest {
 
     @Test
     void aLocalRetentionIsKeptAlsoBeforeTheStoreWorks(@TempDir Path directory) throws Exception {
-        try (TestBroker broker = TestBroker.start(directory.resolve("data"), "object-store.url=" + directory.resolve("absent"), "kafka.port=0");
+        try (TestBroker broker = TestBroker.start(
+                        directory.resolve("data"), "object-store.url=" + directory.resolve("absent"), "kafka.port=0");
                 MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort());
                 Admin admin = Admin.create(kafka(broker))) {
             var topic = new org.apache.kafka.clients.admin.NewTopic(TOPIC, 1, (short) 1);
-            admin.createTopics(List.of(topic.configs(Map.of("local.retention.ms", "5000")))).all().get();
+            admin.createTopics(List.of(topic.configs(Map.of("local.retention.ms", "5000"))))
+                    .all()
+                    .get();
 
             assertThat(client.admin().describeTopic(TOPIC).config()).containsEntry("local.retention.millis", "5000");
         }

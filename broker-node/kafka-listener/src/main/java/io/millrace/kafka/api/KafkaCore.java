@@ -1,6 +1,5 @@
 package io.millrace.kafka.api;
 
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.cluster.LeaderTable;
@@ -10,6 +9,7 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.core.Elections;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.TopicName;
@@ -184,7 +184,8 @@ public record KafkaCore(
         return new TopicSettings(
                 core.topics().configs(),
                 image().replication() / 2 + 1,
-                image().backups().current() != 0 || (core.fetches().hasObjectStore() && image().formats() >= Formats.THIRD));
+                image().backups().current() != 0
+                        || (core.fetches().hasObjectStore() && image().formats() >= Formats.THIRD));
     }
 
     static Uuid id(Topic topic) {

@@ -36,7 +36,8 @@ public record TieringParts(TieredStorage storage, Runnable whenRegistered) {
             // The broker may have had a URL, and other brokers may have one.
             StoreRegistration registration =
                     new StoreRegistration(host.brokerId(), built.core().metadata(), null);
-            return new TieringParts(new TieredStorage(host.view()::image, null), () -> keepRegistered(registration, built.timers()));
+            return new TieringParts(
+                    new TieredStorage(host.view()::image, null), () -> keepRegistered(registration, built.timers()));
         }
         StartedParts parts = host.parts();
         Repositories repositories = store.repositories();
@@ -57,14 +58,16 @@ public record TieringParts(TieredStorage storage, Runnable whenRegistered) {
         BackupCoordinator coordinator = backups(host, role, services);
         Runnable continueRestores = restores(host, role, built, repositories);
         return new TieringParts(
-                new TieredStorage(host.view()::image, new TieredStorage.Parts(
-                        repositories,
-                        registration,
-                        new BackupCommands(services),
-                        new Restores(
-                                built.core().metadata(),
+                new TieredStorage(
+                        host.view()::image,
+                        new TieredStorage.Parts(
                                 repositories,
-                                host.environment().random()))),
+                                registration,
+                                new BackupCommands(services),
+                                new Restores(
+                                        built.core().metadata(),
+                                        repositories,
+                                        host.environment().random()))),
                 () -> {
                     timers.execute(() -> {
                         registration.register();

@@ -202,4 +202,19 @@ final class BackupCleanupTest {
                             .doesNotContainAnyElementsOf(lost.metadata()));
         }
     }
+
+    @Test
+    void theStatusTellsTheClustersOwnLockFromThatOfAClone() {
+        try (TestBroker broker = start()) {
+            Repository repository = store.repository(backUp(broker).getRepository());
+            repository.putLock(new Lock(new ObjectId(1, 1), repository.clusterId(), 0, "restore"));
+            repository.putLock(new Lock(new ObjectId(1, 2), repository.clusterId(), 0, "fenced"));
+        }
+        try (TestBroker broker = start()) {
+            await().ignoreExceptions()
+                    .untilAsserted(() -> assertThat(status(broker).getLocksList())
+                            .map(BackupStatus.Lock::getOwn)
+                            .containsExactly(true, false));
+        }
+    }
 }

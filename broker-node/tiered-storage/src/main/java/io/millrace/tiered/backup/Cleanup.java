@@ -45,7 +45,7 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
         long keptLast = term.state().oldestKept();
         long written = status.newestNumber();
         List<ManifestId> points = ownership().checkedManifests(repository, keptLast);
-        status.locks(repository);
+        status.locks(repository, ownership().locks());
         if (points.stream().allMatch(point -> point.number() < written)) {
             // An idle cluster would take no other one.
             LOG.warn(
@@ -137,7 +137,7 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
             commit.run(); // a former leader would not know of a new restore
             return term.state().restore().equals(state.restore());
         });
-        status.locks(repository);
+        status.locks(repository, ownership().locks());
     }
 
     private int number(Repository repository) {

@@ -5,6 +5,7 @@ import io.millrace.internal.v1.BackupStatus;
 import io.millrace.objects.format.Lock;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
+import io.millrace.tiered.gc.OwnLocks;
 import io.millrace.tiered.gc.PackSurvey;
 import java.util.EnumMap;
 import java.util.List;
@@ -101,16 +102,17 @@ final class StatusBoard {
     }
 
     /** Reads the locks of a repository. Blocks. */
-    void locks(Repository repository) {
+    void locks(Repository repository, OwnLocks own) {
         List<Lock> locks = repository.locks();
         synchronized (this) {
             known.clearLocks();
-            locks.stream().limit(MAX_SHOWN_LOCKS).forEach(lock -> addLock(repository, lock));
+            locks.stream().limit(MAX_SHOWN_LOCKS).forEach(lock -> addLock(repository, lock, own.isOfRestore(lock)));
         }
     }
 
-    private synchronized void addLock(Repository repository, Lock lock) {
+    private synchronized void addLock(Repository repository, Lock lock, boolean isOwn) {
         known.addLocksBuilder()
+                .setOwn(isOwn)
                 .setKey(repository.lockKey(lock.id()))
                 .setNumber(lock.id().number())
                 .setCluster(lock.clusterId())

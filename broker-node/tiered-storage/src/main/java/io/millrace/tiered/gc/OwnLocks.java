@@ -31,6 +31,11 @@ public record OwnLocks(Repositories repositories, String clusterId) {
         repository.putLock(new Lock(id, clusterId, nowMillis, FENCED));
     }
 
+    /** Whether this cluster has written a lock for a restore. */
+    public boolean isOfRestore(Lock lock) {
+        return lock.clusterId().equals(clusterId) && lock.reason().equals(RESTORE);
+    }
+
     /** Deletes the locks of the latest restore, which has failed. */
     public void releaseFailed(BackupState state) {
         for (UUID id : state.repositories()) {

@@ -42,6 +42,7 @@ final class BackupWire {
                         .setKey(lock.getKey())
                         .setNumber(lock.getNumber())
                         .setCluster(lock.getCluster())
+                        .setOwn(lock.getOwn())
                         .setCreatedMillis(lock.getCreatedMillis()));
         return wire;
     }

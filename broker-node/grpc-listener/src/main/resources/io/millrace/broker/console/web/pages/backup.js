@@ -86,9 +86,11 @@ const repositoryTable = (repositories) =>
 
 /** @param {Api.BackupStatus} status */
 const lockNotices = ({ locks, url }) =>
-  locks.map(({ cluster, number, createdMillis, key }) =>
+  locks.map(({ cluster, number, createdMillis, key, own }) =>
     notice(
-      `Cluster ${cluster} keeps restore point ${number} since ${time(createdMillis)}. If it no longer exists, delete ${url}/${key}`,
+      own
+        ? `This cluster keeps restore point ${number} since ${time(createdMillis)} for a restore, and deletes the lock itself.`
+        : `Cluster ${cluster} keeps restore point ${number} since ${time(createdMillis)}. If it no longer exists, delete ${url}/${key}`,
     ),
   );
 
