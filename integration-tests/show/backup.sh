@@ -90,6 +90,8 @@ if point 6 "Restores"; then
   verdict $? "a restore outlasts an outage, a restart and the loss of its coordinator"
   tests $IT BackupDrillTest
   verdict $? "the drill of the manual works"
+  tests $IT ConsoleIT#restoresADeletedTopic -Dmillrace.console-backup=true
+  verdict $? "the console restores a deleted topic"
 fi
 if point 7 "Erasure"; then
   tests $IT 'StoredObjectsIT#anErasure*'
