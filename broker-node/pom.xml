@@ -17,6 +17,7 @@
     <module>metadata</module>
     <module>core</module>
     <module>tiered-storage</module>
+    <module>mirror</module>
     <module>grpc-listener</module>
     <module>server</module>
     <module>kafka-listener</module>
