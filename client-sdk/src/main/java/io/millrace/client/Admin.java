@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.PartitionCalls;
 import io.millrace.client.transport.ManagementCalls;
+import io.millrace.client.transport.MirrorCalls;
 import io.millrace.client.transport.ServerStream;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
@@ -31,6 +32,7 @@ import io.millrace.v1.ReadHistoryRequest;
 import io.millrace.v1.ReadHistoryResponse;
 import io.millrace.v1.RecordPlace;
 import io.millrace.v1.SetReplicationRequest;
+import io.millrace.v1.SetTopicReadOnlyRequest;
 import io.millrace.v1.TrimTopicRequest;
 import java.time.Duration;
 import java.time.Instant;
@@ -160,6 +162,13 @@ public final class Admin {
                 Wire.topic(brokers.call(Unary.ADD_PARTITIONS, request).getTopic());
         cluster.forget(name);
         return topic;
+    }
+
+    /** Makes a topic refuse new records, or accept them again. Open transactions can still end. Idempotent. */
+    public TopicDescription setReadOnly(String name, boolean readOnly) {
+        var request = SetTopicReadOnlyRequest.newBuilder().setName(name).setReadOnly(readOnly);
+        return Wire.topic(
+                brokers.call(MirrorCalls.SET_READ_ONLY, request.build()).getTopic());
     }
 
     /**
@@ -388,6 +397,11 @@ public final class Admin {
     /** Returns the calls that take, list and restore backups. */
     public Backups backups() {
         return new Backups(brokers);
+    }
+
+    /** Returns the calls that copy topics from Kafka or from another Millrace cluster. */
+    public Mirrors mirrors() {
+        return new Mirrors(brokers);
     }
 
     /** Looks up the offset of {@code place} in each partition. */

@@ -84,6 +84,10 @@ final class Failures {
                     QUEUE_IN_EXCLUSIVE_USE,
                     UNKNOWN_NAMESPACE,
                     NAMESPACE_ALREADY_EXISTS,
+                    READ_ONLY_TOPIC,
+                    UNKNOWN_LINK,
+                    LINK_ALREADY_EXISTS,
+                    SOURCE_UNAVAILABLE,
                     NAMESPACE_NOT_EMPTY -> new InvalidRequestException(fault, cause);
         };
     }

@@ -2,6 +2,7 @@ package io.millrace.client;
 
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of a topic.
@@ -14,6 +15,8 @@ import java.util.Map;
  * @param balance {@code on} if the balancer may move the partitions, otherwise the reason: {@code off}, {@code upgraded}
  *     or {@code atomic-write}; empty if an older broker responded
  * @param colocated up to 100 topics that are colocated with this one; set only by {@link Admin#describeTopic}
+ * @param readOnly whether {@link Admin#setReadOnly} has made the topic refuse new records
+ * @param mirror null unless an existing link mirrors the topic, or has mirrored it
  */
 public record TopicDescription(
         String name,
@@ -25,8 +28,17 @@ public record TopicDescription(
         Map<String, String> effectiveConfig,
         int replicas,
         String balance,
-        List<String> colocated) {
-    /** Creates a description without information on balancing. */
+        List<String> colocated,
+        boolean readOnly,
+        @Nullable Mirror mirror) {
+    /**
+     * Where a topic is copied from. {@link Mirrors#describe(String, String)} returns the lag.
+     *
+     * @param problem why the state is FAILED
+     */
+    public record Mirror(String link, String sourceName, MirrorTopic.State state, String problem) {}
+
+    /** Creates a description without information on balancing and mirroring. */
     public TopicDescription(
             String name,
             String id,
@@ -35,6 +47,18 @@ public record TopicDescription(
             List<PartitionDescription> partitions,
             Map<String, String> config,
             Map<String, String> effectiveConfig) {
-        this(name, id, placement, replication, partitions, config, effectiveConfig, replication, "", List.of());
+        this(
+                name,
+                id,
+                placement,
+                replication,
+                partitions,
+                config,
+                effectiveConfig,
+                replication,
+                "",
+                List.of(),
+                false,
+                null);
     }
 }

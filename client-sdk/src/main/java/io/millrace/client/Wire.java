@@ -60,7 +60,9 @@ final class Wire {
                 sorted(topic.getEffectiveConfigMap()),
                 Math.max(topic.getReplication(), topic.getReplicas()),
                 topic.getBalance(),
-                List.copyOf(topic.getColocatedList()));
+                List.copyOf(topic.getColocatedList()),
+                topic.getReadOnly(),
+                topic.hasMirror() ? MirrorWire.mirror(topic.getMirror()) : null);
     }
 
     private static PartitionDescription partition(io.millrace.v1.PartitionDescription each) {

@@ -106,7 +106,12 @@ public enum ErrorCode {
     TRANSACTION_LIMIT_EXCEEDED(
             103, Retry.NEVER, "The transaction is too large, or there are too many transactional IDs."),
     TRANSACTION_ABORTED(
-            104, Retry.NEVER, "The transaction was aborted, and nothing of it was committed. Run it again.");
+            104, Retry.NEVER, "The transaction was aborted, and nothing of it was committed. Run it again."),
+
+    READ_ONLY_TOPIC(110, Retry.NEVER, "The topic is read-only, or is a mirror that has not been promoted."),
+    UNKNOWN_LINK(111, Retry.NEVER, "The link does not exist."),
+    LINK_ALREADY_EXISTS(112, Retry.NEVER, "The link already exists."),
+    SOURCE_UNAVAILABLE(113, Retry.NEVER, "The source of a link is unreachable, or has refused the login or a request.");
 
     /** Where to retry a failed request. */
     public enum Retry {

@@ -27,6 +27,7 @@ final class ApiReferenceTest {
             "namespace",
             "quota",
             "backup",
+            "mirror",
             "access",
             "common"
         }) {

@@ -33,6 +33,7 @@ import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.ExchangeInfo;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.InitTransactionsRequest;
+import io.millrace.v1.LinkInfo;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.QuotaStatus;
@@ -85,6 +86,7 @@ class DescriptorTest {
                         QuotaStatus.getDescriptor(),
                         RestorePoint.getDescriptor(),
                         StatusRequest.getDescriptor(),
+                        LinkInfo.getDescriptor(),
                         WorkRequest.getDescriptor(),
                         LoginRequest.getDescriptor(),
                         CreateNamespaceRequest.getDescriptor(),

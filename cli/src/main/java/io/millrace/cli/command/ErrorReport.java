@@ -63,6 +63,7 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
                 "List namespaces with 'millrace namespace list', or create one with 'millrace namespace"
                         + " create NAME'.";
             case UNKNOWN_EXCHANGE -> "List exchanges with 'millrace exchange list'.";
+            case UNKNOWN_LINK -> "List links with 'millrace mirror list'.";
             case UNKNOWN_TRANSACTION -> "List open transactions with 'millrace transaction list'.";
             case UNKNOWN_CONNECTION -> "List connections with 'millrace client list'.";
             case GROUP_HAS_MEMBERS -> "List the members with 'millrace group describe GROUP'.";
@@ -109,7 +110,9 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
                     UNKNOWN_NAMESPACE,
                     UNKNOWN_EXCHANGE,
                     UNKNOWN_TRANSACTION,
+                    UNKNOWN_LINK,
                     UNKNOWN_CONNECTION -> ExitCode.NOT_FOUND;
+            case SOURCE_UNAVAILABLE -> ExitCode.UNAVAILABLE;
             case INTERNAL, CORRUPT, CANCELLED, DAMAGED_DIRECTORY -> ExitCode.FAILURE;
             default -> failure.isRetryable() ? ExitCode.UNAVAILABLE : ExitCode.REFUSED;
         };

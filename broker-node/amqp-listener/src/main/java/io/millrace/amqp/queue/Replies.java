@@ -34,7 +34,7 @@ public final class Replies {
     public static AmqpException of(Fault fault, QualifiedName queue) {
         return switch (fault.code()) {
             case UNKNOWN_QUEUE, UNKNOWN_TOPIC -> noQueue(queue);
-            case INVALID_QUEUE_NAME, INVALID_CONFIG, INVALID_REQUEST, QUOTA_EXCEEDED ->
+            case INVALID_QUEUE_NAME, INVALID_CONFIG, INVALID_REQUEST, QUOTA_EXCEEDED, READ_ONLY_TOPIC ->
                 AmqpException.preconditionFailed(fault.message());
             case UNKNOWN_NAMESPACE ->
                 new AmqpException(ReplyCode.CONNECTION_FORCED, "vhost '" + queue.namespace() + "' is deleted");

@@ -136,8 +136,10 @@ public final class Errors {
                     UNKNOWN_EXCHANGE,
                     UNKNOWN_CONNECTION,
                     UNKNOWN_TRANSACTION,
+                    UNKNOWN_LINK,
                     UNKNOWN_NAMESPACE -> Status.NOT_FOUND;
-            case TOPIC_ALREADY_EXISTS, QUEUE_ALREADY_EXISTS, NAMESPACE_ALREADY_EXISTS -> Status.ALREADY_EXISTS;
+            case TOPIC_ALREADY_EXISTS, QUEUE_ALREADY_EXISTS, NAMESPACE_ALREADY_EXISTS, LINK_ALREADY_EXISTS ->
+                Status.ALREADY_EXISTS;
             case OFFSET_OUT_OF_RANGE -> Status.OUT_OF_RANGE;
             case UNSUPPORTED_VERSION,
                     FENCED,
@@ -152,6 +154,8 @@ public final class Errors {
                     LEASE_EXPIRED,
                     QUEUE_NOT_EMPTY,
                     QUEUE_IN_EXCLUSIVE_USE,
+                    READ_ONLY_TOPIC,
+                    SOURCE_UNAVAILABLE,
                     NAMESPACE_NOT_EMPTY -> Status.FAILED_PRECONDITION;
             case NOT_LEADER,
                     SHARD_UNAVAILABLE,

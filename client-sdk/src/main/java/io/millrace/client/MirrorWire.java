@@ -1,0 +1,97 @@
+package io.millrace.client;
+
+import io.millrace.v1.CreateLinkRequest;
+import io.millrace.v1.LinkInfo;
+import io.millrace.v1.MirrorPartition;
+import io.millrace.v1.PromoteTopicsResponse;
+import io.millrace.v1.TopicMirror;
+import java.time.Instant;
+import java.util.List;
+import java.util.OptionalLong;
+
+/** Converts the messages of mirroring. Pure. */
+final class MirrorWire {
+    private MirrorWire() {}
+
+    static CreateLinkRequest request(NewLink link, boolean isDryRun) {
+        return CreateLinkRequest.newBuilder()
+                .setName(link.name())
+                .setSource(link.source())
+                .addAllTopics(link.topics())
+                .addAllGroups(link.groups())
+                .setPrefix(link.prefix())
+                .setDryRun(isDryRun)
+                .build();
+    }
+
+    static Link link(LinkInfo wire) {
+        return new Link(
+                wire.getName(),
+                wire.getSource(),
+                List.copyOf(wire.getTopicsList()),
+                List.copyOf(wire.getGroupsList()),
+                wire.getPrefix(),
+                wire.getNamespace(),
+                wire.getSourceClusterId(),
+                wire.getPaused());
+    }
+
+    static LinkDescription description(io.millrace.v1.LinkDescription wire) {
+        return new LinkDescription(
+                link(wire.getLink()),
+                wire.getProblem(),
+                wire.getTopicsList().stream().map(MirrorWire::topic).toList());
+    }
+
+    static Mirrors.Promotion promotion(PromoteTopicsResponse wire) {
+        return new Mirrors.Promotion(
+                wire.getPromotedList().stream().map(MirrorWire::topic).toList(),
+                wire.getBlockersList().stream()
+                        .map(one -> new Mirrors.Blocker(one.getTopic(), one.getReason()))
+                        .toList());
+    }
+
+    static TopicDescription.Mirror mirror(TopicMirror wire) {
+        return new TopicDescription.Mirror(
+                wire.getLink(), wire.getSourceName(), state(wire.getState()), wire.getProblem());
+    }
+
+    private static MirrorTopic topic(io.millrace.v1.MirrorTopic wire) {
+        return new MirrorTopic(
+                wire.getName(),
+                wire.getSourceName(),
+                state(wire.getState()),
+                wire.getPartitionCount(),
+                optional(wire.hasLag(), wire.getLag()),
+                optional(wire.hasBehindMillis(), wire.getBehindMillis()),
+                wire.getGroups(),
+                wire.getProblem(),
+                List.copyOf(wire.getSkippedSettingsList()),
+                wire.getPartitionsList().stream().map(MirrorWire::partition).toList());
+    }
+
+    private static MirrorTopic.State state(io.millrace.v1.MirrorTopic.State wire) {
+        return switch (wire) {
+            case PENDING, UNRECOGNIZED -> MirrorTopic.State.PENDING;
+            case MIRRORING -> MirrorTopic.State.MIRRORING;
+            case FAILED -> MirrorTopic.State.FAILED;
+            case PROMOTING -> MirrorTopic.State.PROMOTING;
+            case PROMOTED -> MirrorTopic.State.PROMOTED;
+        };
+    }
+
+    private static MirrorTopic.Partition partition(MirrorPartition wire) {
+        return new MirrorTopic.Partition(
+                wire.getPartition(),
+                optional(wire.hasLogEnd(), wire.getLogEnd()),
+                optional(wire.hasSourceEnd(), wire.getSourceEnd()),
+                wire.getSourceSeenMillis() > 0 ? Instant.ofEpochMilli(wire.getSourceSeenMillis()) : null,
+                optional(wire.hasPromotionOffset(), wire.getPromotionOffset()),
+                optional(wire.hasDivergedOffset(), wire.getDivergedOffset()),
+                wire.getProblem());
+    }
+
+    private static OptionalLong optional(boolean isSet, long value) {
+        return isSet ? OptionalLong.of(value) : OptionalLong.empty();
+    }
+}

@@ -1,0 +1,215 @@
+package io.millrace.client;
+
+import io.millrace.client.transport.MirrorCalls;
+import io.millrace.client.transport.Unary;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.v1.AlterLinkRequest;
+import io.millrace.v1.DeleteLinkRequest;
+import io.millrace.v1.DescribeLinkRequest;
+import io.millrace.v1.ListLinksRequest;
+import io.millrace.v1.PromoteTopicsRequest;
+import io.millrace.v1.VerifyMirrorRequest;
+import io.millrace.v1.VerifyMirrorResponse;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Manages the links that copy topics and group offsets from Kafka or from another Millrace cluster. Thread safe. All calls
+ * block, and throw a {@link MillraceException} on failure. {@link #list} and {@code describe} require the {@code monitor}
+ * permission on the cluster; the others require an administrator and format version 3. Topics are given by their names in
+ * this cluster.
+ */
+public final class Mirrors {
+    /** For calls that wait for the source. */
+    private static final long SOURCE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+    private static final int MAX_DIFFERENCES = 1_000;
+
+    private final UnaryCalls brokers;
+    private final UnaryCalls patient;
+
+    Mirrors(UnaryCalls brokers) {
+        this.brokers = brokers;
+        this.patient = new UnaryCalls(brokers.cluster(), Math.max(brokers.timeoutNanos(), SOURCE_TIMEOUT_NANOS));
+    }
+
+    /**
+     * The result of a promotion or failover.
+     *
+     * @param promoted the requested topics that are writable now, with their partitions
+     * @param blockers why the others are not
+     */
+    public record Promotion(List<MirrorTopic> promoted, List<Blocker> blockers) {
+        /** Whether all requested topics are writable. */
+        public boolean isComplete() {
+            return blockers.isEmpty();
+        }
+    }
+
+    /** A reason why a topic was not promoted. */
+    public record Blocker(String topic, String reason) {}
+
+    /**
+     * The result of {@link #verify}.
+     *
+     * @param records the number of compared records
+     * @param differences the comparison ends after about 1,000
+     */
+    public record Comparison(long records, List<Difference> differences) {}
+
+    /** Offsets at which the copy differs from the source. */
+    public record Difference(int partition, long firstOffset, long lastOffset, String reason) {}
+
+    /** Creates a link that copies into the client's namespace. Every broker must be able to connect to the source. */
+    public LinkDescription create(NewLink link) {
+        return MirrorWire.description(awaited(MirrorCalls.CREATE, MirrorWire.request(link, false)));
+    }
+
+    /** Connects to the source and returns the topics that the link would mirror. Changes nothing. */
+    public LinkDescription plan(NewLink link) {
+        return MirrorWire.description(awaited(MirrorCalls.CREATE, MirrorWire.request(link, true)));
+    }
+
+    /** Returns the links of all namespaces, sorted by name. */
+    public List<Link> list() {
+        return brokers.call(MirrorCalls.LIST, ListLinksRequest.getDefaultInstance()).getLinksList().stream()
+                .map(MirrorWire::link)
+                .toList();
+    }
+
+    /** Describes a link and its topics, without their partitions. */
+    public LinkDescription describe(String link) {
+        return describe(DescribeLinkRequest.newBuilder().setName(link));
+    }
+
+    /** Describes one topic of a link, with its partitions. */
+    public MirrorTopic describe(String link, String topic) {
+        return describe(DescribeLinkRequest.newBuilder()
+                        .setName(link)
+                        .setTopic(topic)
+                        .setWithPartitions(true))
+                .topic(topic)
+                .orElseThrow(() -> Failures.of(Faults.failed(
+                        ErrorCode.UNKNOWN_TOPIC, "topic/" + topic, "Link " + link + " has no topic " + topic + ".")));
+    }
+
+    private LinkDescription describe(DescribeLinkRequest.Builder request) {
+        return MirrorWire.description(brokers.call(MirrorCalls.DESCRIBE, request.build()));
+    }
+
+    /**
+     * Changes a link. A null argument keeps its value.
+     *
+     * @param source must be the same cluster as before
+     * @param topics a topic that is already mirrored remains so if it no longer matches
+     */
+    public Link alter(
+            String link, @Nullable String source, @Nullable List<String> topics, @Nullable List<String> groups) {
+        AlterLinkRequest.Builder request = AlterLinkRequest.newBuilder().setName(link);
+        if (source != null) {
+            request.setSource(source);
+        }
+        if (topics != null) {
+            request.getTopicsBuilder().addAllPatterns(topics);
+        }
+        if (groups != null) {
+            request.getGroupsBuilder().addAllPatterns(groups);
+        }
+        return alter(request);
+    }
+
+    /** Stops copying. The topics can still be read. */
+    public Link pause(String link) {
+        return alter(AlterLinkRequest.newBuilder().setName(link).setPaused(true));
+    }
+
+    public Link resume(String link) {
+        return alter(AlterLinkRequest.newBuilder().setName(link).setPaused(false));
+    }
+
+    private Link alter(AlterLinkRequest.Builder request) {
+        return MirrorWire.link(awaited(MirrorCalls.ALTER, request.build()));
+    }
+
+    /** Deletes a link, and keeps its topics. Fails while one of them is not promoted. */
+    public void delete(String link) {
+        brokers.call(
+                MirrorCalls.DELETE, DeleteLinkRequest.newBuilder().setName(link).build());
+    }
+
+    /**
+     * Makes those of the topics writable that have everything that the source has. Stop the source's clients first, and
+     * repeat the call until the result {@linkplain Promotion#isComplete is complete}. With a Kafka source it takes at
+     * least ten seconds.
+     */
+    public Promotion promote(String link, List<String> topics) {
+        return MirrorWire.promotion(awaited(MirrorCalls.PROMOTE, some(link, topics)));
+    }
+
+    /** As {@link #promote}, for all topics that the link has created. */
+    public Promotion promoteAll(String link) {
+        return MirrorWire.promotion(awaited(MirrorCalls.PROMOTE, all(link)));
+    }
+
+    /** Makes topics writable without contacting the source. Records that were not copied are missing. Idempotent. */
+    public Promotion failOver(String link, List<String> topics) {
+        return MirrorWire.promotion(awaited(MirrorCalls.FAIL_OVER, some(link, topics)));
+    }
+
+    /** As {@link #failOver}, for all topics that the link has created. */
+    public Promotion failOverAll(String link) {
+        return MirrorWire.promotion(awaited(MirrorCalls.FAIL_OVER, all(link)));
+    }
+
+    private static PromoteTopicsRequest some(String link, List<String> topics) {
+        return PromoteTopicsRequest.newBuilder()
+                .setLink(link)
+                .addAllTopics(topics)
+                .build();
+    }
+
+    private static PromoteTopicsRequest all(String link) {
+        return PromoteTopicsRequest.newBuilder().setLink(link).setAll(true).build();
+    }
+
+    /** Fetches a whole topic from the source again, and compares it with the copy. */
+    public Comparison verify(String link, String topic) {
+        MirrorTopic mirror = describe(link, topic);
+        if (mirror.state() == MirrorTopic.State.PENDING) {
+            throw Failures.of(Faults.failed(
+                    ErrorCode.UNKNOWN_TOPIC,
+                    "topic/" + topic,
+                    "Link " + link + " has not created topic " + topic + ", so there is nothing to compare."));
+        }
+        long records = 0;
+        List<Difference> differences = new ArrayList<>();
+        for (MirrorTopic.Partition partition : mirror.partitions()) {
+            VerifyMirrorRequest.Builder request = VerifyMirrorRequest.newBuilder()
+                    .setLink(link)
+                    .setTopic(topic)
+                    .setPartition(partition.partition());
+            // Without this limit the comparison would follow a busy partition for ever.
+            long end = partition.logEnd().orElse(Long.MAX_VALUE);
+            boolean isDone = false;
+            while (!isDone && differences.size() < MAX_DIFFERENCES) {
+                VerifyMirrorResponse step = patient.call(MirrorCalls.VERIFY, request.build());
+                records += step.getRecords();
+                step.getDifferencesList()
+                        .forEach(one -> differences.add(new Difference(
+                                partition.partition(), one.getFirstOffset(), one.getLastOffset(), one.getReason())));
+                request.setFromOffset(step.getNextOffset());
+                isDone = step.getDone() || step.getNextOffset() >= end;
+            }
+        }
+        return new Comparison(records, List.copyOf(differences));
+    }
+
+    /** The first call finds a broker within the client's usual timeout. */
+    private <Q, R> R awaited(Unary<Q, R> call, Q request) {
+        var unused = list();
+        return patient.call(call, request);
+    }
+}
