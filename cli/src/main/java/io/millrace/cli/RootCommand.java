@@ -23,6 +23,7 @@ import io.millrace.cli.demo.DemoCommand;
 import io.millrace.cli.doctor.DoctorCommand;
 import io.millrace.cli.exchange.ExchangeCommand;
 import io.millrace.cli.group.GroupCommand;
+import io.millrace.cli.mirror.MirrorCommand;
 import io.millrace.cli.namespace.NamespaceCommand;
 import io.millrace.cli.queue.QueueCommand;
 import io.millrace.cli.quota.QuotaCommand;
@@ -66,6 +67,7 @@ import picocli.CommandLine.Spec;
             ClusterCommand.class,
             ClusterStatusCommand.class,
             BackupCommand.class,
+            MirrorCommand.class,
             VerifyCommand.class,
             BenchCommand.class,
             DoctorCommand.class,

@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
         name = "doctor",
         header = "Check this machine and the cluster for problems, and suggest fixes.",
         description = "Checks the Java version, the open file limit, the ports, free disk space, fsync"
-                + " latency, the local broker's certificates, the cluster's security, storage quotas and backups."
+                + " latency, the local broker's certificates, the cluster's security, storage quotas, backups and mirrors."
                 + " Also checks the version, clock and object store of each broker, and whether its gRPC and Kafka addresses"
                 + " are reachable from this machine.",
         footer = {
@@ -111,11 +111,13 @@ public final class DoctorCommand extends TerminalCommand {
         Optional<BalanceReport> balance;
         List<Finding> quotas;
         Optional<Backups.Status> backups;
+        List<Finding> mirrors;
         try (MillraceClient client = connection.open(terminal, PATIENCE)) {
             cluster = client.admin().describeCluster();
             balance = BalanceReport.query(client);
             quotas = StorageQuotas.look(client);
             backups = BackupHealth.query(client);
+            mirrors = MirrorHealth.check(client);
         } catch (MillraceException e) {
             // Without configured brokers there may be no cluster yet: only a warning.
             return List.of(new Finding(
@@ -144,6 +146,7 @@ public final class DoctorCommand extends TerminalCommand {
             findings.add(BackupHealth.judge(status));
             findings.addAll(testStore(looks));
         });
+        findings.addAll(mirrors);
         cluster.problems()
                 .forEach(problem -> findings.add(
                         new Finding("cluster", Verdict.BAD, problem, "Run 'millrace cluster status' for details.")));

@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "alter",
-        header = "Change a topic's settings, or add partitions.",
+        header = "Change a topic's settings, add partitions, or make it read-only.",
         footer = {
             "",
             "Examples:",
@@ -26,6 +26,7 @@ import picocli.CommandLine.Parameters;
             "  millrace topic alter flights --reset max.batch.bytes",
             "  millrace topic alter orders --partitions 12",
             "  millrace topic alter totals --beside orders",
+            "  millrace topic alter orders --read-only",
             "  millrace topic alter --all --balance on"
         })
 final class TopicAlterCommand extends ClientCommand {
@@ -61,14 +62,23 @@ final class TopicAlterCommand extends ClientCommand {
                     "Colocate with this topic from now on. The partitions must already be in the same shards. Cannot be undone.")
     private String beside = "";
 
+    @Option(names = "--read-only", description = "Refuse new records. Open transactions can still end.")
+    private boolean isReadOnly;
+
+    @Option(names = "--writable", description = "Undo --read-only.")
+    private boolean isWritable;
+
     @Override
     protected void check() {
-        boolean isOnlyBalance = set.isEmpty() && reset.isEmpty() && partitions == 0 && beside.isEmpty();
+        boolean isOnlyBalance =
+                set.isEmpty() && reset.isEmpty() && partitions == 0 && beside.isEmpty() && !isReadOnly && !isWritable;
+        rejectIf(isReadOnly && isWritable, "--read-only cannot be combined with --writable");
         rejectIf(isForAll != name.isEmpty(), "specify either a TOPIC or --all");
         rejectIf(isForAll && !isOnlyBalance, "--all can be combined only with --balance");
         rejectIf(
                 isOnlyBalance && balance == null,
-                "nothing to change: specify --set KEY=VALUE, --reset KEY, --partitions N, --balance on|off or --beside TOPIC");
+                "nothing to change: specify --set KEY=VALUE, --reset KEY, --partitions N, --balance on|off, --beside TOPIC,"
+                        + " --read-only or --writable");
         for (String key : reset) {
             rejectIf(set.containsKey(key), key + " cannot be set and reset in the same command");
         }
@@ -89,6 +99,10 @@ final class TopicAlterCommand extends ClientCommand {
         if (!set.isEmpty() || !reset.isEmpty()) {
             TopicDescription topic = client.admin().alterTopicConfig(name, set, reset);
             print("settings of topic " + topic.name() + ": " + Words.of(topic.config()));
+        }
+        if (isReadOnly || isWritable) {
+            client.admin().setReadOnly(name, isReadOnly);
+            print("topic " + name + " is " + (isReadOnly ? "read-only" : "writable"));
         }
         if (balance != null && isForAll) {
             int changed = balancing.setAllTopicsEnabled(balance == OnOff.ON);

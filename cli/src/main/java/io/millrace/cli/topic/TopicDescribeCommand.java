@@ -5,6 +5,7 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.Words;
 import io.millrace.cli.output.Figures;
+import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.RecordJson;
 import io.millrace.cli.output.Table;
 import io.millrace.cli.transaction.TransactionNotes;
@@ -91,6 +92,14 @@ final class TopicDescribeCommand extends ListingCommand {
         print("replication  " + topic.replication());
         print("placement    " + Words.of(topic.placement()));
         print("settings     " + Words.of(topic.config()));
+        if (topic.readOnly()) {
+            print("read-only    yes");
+        }
+        TopicDescription.Mirror mirror = topic.mirror();
+        if (mirror != null) {
+            print("mirror       " + mirror.state() + ", from topic " + mirror.sourceName() + " by link " + mirror.link()
+                    + (mirror.problem().isEmpty() ? "" : ": " + Legible.text(mirror.problem())));
+        }
         print("keeps        " + kept(topic.effectiveConfig()));
         long records = topic.partitions().stream()
                 .mapToLong(PartitionDescription::records)

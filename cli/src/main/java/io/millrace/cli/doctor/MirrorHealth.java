@@ -1,0 +1,73 @@
+package io.millrace.cli.doctor;
+
+import io.millrace.cli.output.Figures;
+import io.millrace.cli.output.Legible;
+import io.millrace.client.Link;
+import io.millrace.client.LinkDescription;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
+import io.millrace.client.MirrorTopic;
+import io.millrace.client.Mirrors;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Checks whether each link copies its topics. */
+final class MirrorHealth {
+    private static final Duration LATE = Duration.ofMinutes(5);
+
+    private MirrorHealth() {}
+
+    /** Returns nothing if there are no links, the brokers are too old, or the user may not see links. */
+    static List<Finding> check(MillraceClient client) {
+        Mirrors mirrors = client.admin().mirrors();
+        List<Link> links;
+        try {
+            links = mirrors.list();
+        } catch (MillraceException e) {
+            return List.of();
+        }
+        List<Finding> findings = new ArrayList<>();
+        for (Link link : links) {
+            try {
+                findings.addAll(judge(mirrors.describe(link.name())));
+            } catch (MillraceException e) {
+                findings.add(Finding.warning(
+                        "mirror", "the state of link " + link.name() + " is unknown: " + e.getMessage(), advice(link)));
+            }
+        }
+        return findings;
+    }
+
+    static List<Finding> judge(LinkDescription description) {
+        Link link = description.link();
+        String name = "link " + link.name();
+        List<Finding> findings = new ArrayList<>();
+        if (!description.problem().isEmpty()) {
+            findings.add(Finding.bad("mirror", name + ": " + Legible.text(description.problem()), advice(link)));
+        } else if (link.paused()) {
+            findings.add(Finding.warning(
+                    "mirror", name + " is paused", "Run 'millrace mirror resume " + link.name() + "' to continue."));
+        }
+        boolean isCopying = findings.isEmpty();
+        for (MirrorTopic topic : description.topics()) {
+            String subject = name + ", topic " + Legible.text(topic.name());
+            Duration behind = Duration.ofMillis(topic.behindMillis().orElse(0));
+            if (!topic.problem().isEmpty()) {
+                findings.add(Finding.bad("mirror", subject + ": " + Legible.text(topic.problem()), advice(link)));
+            } else if (isCopying && topic.state() == MirrorTopic.State.MIRRORING && behind.compareTo(LATE) > 0) {
+                findings.add(Finding.warning(
+                        "mirror", subject + " is " + Figures.duration(behind) + " behind", advice(link)));
+            }
+        }
+        return findings.isEmpty()
+                ? List.of(Finding.ok(
+                        "mirror",
+                        name + " has " + Figures.count(description.topics().size(), "topic") + " and no problems"))
+                : findings;
+    }
+
+    private static String advice(Link link) {
+        return "Run 'millrace mirror describe " + link.name() + "' for details.";
+    }
+}

@@ -1,0 +1,78 @@
+package io.millrace.cli.mirror;
+
+import io.millrace.cli.command.ExitCode;
+import io.millrace.cli.command.ListingCommand;
+import io.millrace.client.LinkDescription;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.MirrorTopic;
+import io.millrace.client.Mirrors;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "describe",
+        header = "Show how far each topic of a link is behind, and what blocks it.",
+        description =
+                "LAG is the number of offsets that are not copied yet. BEHIND is the time since the topic was last"
+                        + " caught up; it grows while the source does not respond. Requires the monitor permission.",
+        footer = {
+            "",
+            "Examples:",
+            "  millrace mirror describe old",
+            "  millrace mirror describe old orders",
+            "  millrace mirror describe old -o json | jq '[.topics[].lag] | add'"
+        })
+final class MirrorDescribeCommand extends ListingCommand {
+    @Parameters(index = "0", paramLabel = "LINK", description = "Link name.")
+    private String link = "";
+
+    @Parameters(index = "1", arity = "0..1", paramLabel = "TOPIC", description = "Show the partitions of this topic.")
+    private @Nullable String topic;
+
+    @Override
+    protected ExitCode run(MillraceClient client) {
+        Mirrors mirrors = client.admin().mirrors();
+        if (topic == null) {
+            show(mirrors.describe(link));
+        } else {
+            show(mirrors.describe(link, topic));
+        }
+        return ExitCode.OK;
+    }
+
+    private void show(LinkDescription description) {
+        if (isForScripts()) {
+            printValue(description);
+            return;
+        }
+        MirrorReport.heading(description).forEach(this::print);
+        print("");
+        print(MirrorReport.topics(description.topics()));
+        for (MirrorTopic one : description.topics()) {
+            MirrorReport.skippedSettings(one).forEach(this::print);
+        }
+        description.topics().stream()
+                .filter(one -> one.state() != MirrorTopic.State.PENDING
+                        && !one.problem().isEmpty())
+                .findFirst()
+                .ifPresent(one -> print("For the offsets of each partition, run 'millrace mirror describe " + link + " "
+                        + one.name() + "'."));
+    }
+
+    private void show(MirrorTopic mirror) {
+        if (isForScripts()) {
+            printValue(mirror);
+            return;
+        }
+        print(MirrorReport.topics(List.of(mirror)));
+        MirrorReport.skippedSettings(mirror).forEach(this::print);
+        if (!mirror.partitions().isEmpty()) {
+            print("");
+            print(MirrorReport.partitions(mirror));
+            MirrorReport.promotion(mirror).forEach(this::print);
+            MirrorReport.divergedRecords(mirror).forEach(this::print);
+        }
+    }
+}

@@ -1,0 +1,170 @@
+package io.millrace.cli.mirror;
+
+import io.millrace.cli.command.Words;
+import io.millrace.cli.output.Figures;
+import io.millrace.cli.output.Legible;
+import io.millrace.cli.output.Table;
+import io.millrace.client.Link;
+import io.millrace.client.LinkDescription;
+import io.millrace.client.MirrorTopic;
+import io.millrace.client.Mirrors;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/** Formats links and their topics for people. Pure. Texts that come from a source are made {@link Legible}. */
+final class MirrorReport {
+    private MirrorReport() {}
+
+    static Table links(List<Link> links) {
+        Table table = new Table("LINK", "STATE", "SOURCE", "NAMESPACE", "TOPICS", "GROUPS", "PREFIX");
+        links.forEach(link -> table.row(
+                link.name(),
+                state(link),
+                link.source(),
+                link.namespace(),
+                patterns(link.topics()),
+                patterns(link.groups()),
+                Words.orDash(link.prefix())));
+        return table;
+    }
+
+    static List<String> heading(LinkDescription description) {
+        Link link = description.link();
+        List<String> lines = new ArrayList<>();
+        lines.add("link       " + link.name() + " (" + state(link) + ")");
+        lines.add("source     " + link.source() + ", cluster " + Legible.text(link.sourceClusterId()));
+        lines.add("copies     " + selection(link));
+        lines.add("into       namespace " + link.namespace()
+                + (link.prefix().isEmpty() ? "" : ", with the prefix " + link.prefix()));
+        if (!description.problem().isEmpty()) {
+            lines.add("problem    " + Legible.text(description.problem()));
+        }
+        return lines;
+    }
+
+    static String selection(Link link) {
+        return Legible.text("topics " + patterns(link.topics())
+                + (link.groups().isEmpty() ? " and no groups" : " and groups " + patterns(link.groups())));
+    }
+
+    /** Lists the topics that a new link matches. */
+    static Table plan(List<MirrorTopic> topics) {
+        Table table = new Table("TOPIC", "SOURCE TOPIC", ">PARTITIONS", "PROBLEM");
+        topics.forEach(one -> table.row(one.name(), one.sourceName(), one.partitionCount(), one.problem()));
+        return table;
+    }
+
+    static Table topics(List<MirrorTopic> topics) {
+        Table table = new Table("TOPIC", "STATE", ">LAG", ">BEHIND", ">GROUPS", "PROBLEM");
+        topics.forEach(one -> table.row(
+                one.name(),
+                one.state(),
+                count(one.lag()),
+                one.behindMillis().isPresent()
+                        ? Figures.duration(Duration.ofMillis(one.behindMillis().getAsLong()))
+                        : "-",
+                one.groups(),
+                one.problem()));
+        return table;
+    }
+
+    static List<String> skippedSettings(MirrorTopic topic) {
+        return topic.skippedSettings().isEmpty()
+                ? List.of()
+                : List.of(Legible.text(topic.name() + ": settings that are not copied: "
+                        + String.join(", ", topic.skippedSettings())));
+    }
+
+    static Table partitions(MirrorTopic topic) {
+        Table table = new Table(">PARTITION", ">END", ">SOURCE END", "SOURCE SEEN", "PROBLEM");
+        topic.partitions()
+                .forEach(one -> table.row(
+                        one.partition(),
+                        count(one.logEnd()),
+                        count(one.sourceEnd()),
+                        time(one.sourceSeen()),
+                        one.problem()));
+        return table;
+    }
+
+    /** Returns a line for each promoted partition, with the source's offsets that it lacks. */
+    static List<String> promotion(MirrorTopic topic) {
+        List<String> lines = new ArrayList<>();
+        for (MirrorTopic.Partition one : topic.partitions()) {
+            String name = topic.name() + "/" + one.partition();
+            if (one.promotionOffset().isPresent()) {
+                long from = one.promotionOffset().getAsLong();
+                lines.add(name + " is writable from " + from + "." + missing(from, one));
+            } else if (topic.state() == MirrorTopic.State.PROMOTED
+                    && one.logEnd().isEmpty()) {
+                lines.add(name + " is promoted, but its leader did not report from which offset.");
+            }
+        }
+        return lines;
+    }
+
+    /** The source may have got more records after it was last seen, so the range is a lower bound. */
+    private static String missing(long from, MirrorTopic.Partition partition) {
+        if (partition.sourceEnd().isEmpty()) {
+            return " The source's end is unknown.";
+        }
+        long end = partition.sourceEnd().getAsLong();
+        return end > from
+                ? " At least " + from + "-" + (end - 1) + " are missing (source seen " + time(partition.sourceSeen())
+                        + ")."
+                : "";
+    }
+
+    /** Returns the commands that save the records which only this cluster has. */
+    static List<String> divergedRecords(MirrorTopic topic) {
+        List<String> lines = new ArrayList<>();
+        for (MirrorTopic.Partition one : topic.partitions()) {
+            one.divergedOffset()
+                    .ifPresent(from -> lines.add(
+                            "  millrace consume " + topic.name() + " --partition " + one.partition() + " --from offset:"
+                                    + from + " --format json > " + topic.name() + "-" + one.partition() + ".ndjson"));
+        }
+        if (!lines.isEmpty()) {
+            lines.add(0, "Save the records that are only here, in the link's namespace:");
+            lines.add("After 'millrace topic delete " + topic.name() + "', the link copies the topic again.");
+        }
+        return lines;
+    }
+
+    static List<String> blockers(Mirrors.Promotion promotion) {
+        return promotion.blockers().stream()
+                .map(one -> Legible.text(one.topic() + ": " + one.reason()))
+                .toList();
+    }
+
+    static List<String> comparison(String topic, Mirrors.Comparison result) {
+        List<String> lines = new ArrayList<>();
+        result.differences()
+                .forEach(one -> lines.add(topic + "/" + one.partition() + " differs at offsets " + one.firstOffset()
+                        + "-" + one.lastOffset() + ": " + Legible.text(one.reason())));
+        lines.add(topic + ": compared " + Figures.count(result.records(), "record") + ", "
+                + (lines.isEmpty() ? "no differences" : Figures.count(lines.size(), "difference")));
+        return lines;
+    }
+
+    private static String state(Link link) {
+        return link.paused() ? "paused" : "active";
+    }
+
+    private static String patterns(List<String> patterns) {
+        return Words.orDash(String.join(",", patterns));
+    }
+
+    private static String count(OptionalLong value) {
+        return value.isPresent() ? Figures.count(value.getAsLong()) : "-";
+    }
+
+    private static String time(@Nullable Instant time) {
+        return time == null ? "-" : time.truncatedTo(ChronoUnit.SECONDS).toString();
+    }
+}
