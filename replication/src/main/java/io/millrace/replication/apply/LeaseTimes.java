@@ -132,7 +132,9 @@ public final class LeaseTimes {
             if (topic != null) {
                 topic.release(queue.queue());
             }
-        } else if (change instanceof QueueChange.Rest || change instanceof QueueChange.Reset) {
+        } else if (change instanceof QueueChange.Rest
+                || change instanceof QueueChange.Reset
+                || change instanceof QueueChange.Import) {
             if (memory != null) {
                 memory.rested();
             }

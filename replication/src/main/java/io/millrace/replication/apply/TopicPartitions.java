@@ -65,6 +65,7 @@ final class TopicPartitions {
         }
         if (partition.logEnd() > 0
                 || partition.epochBase() != epochBase
+                || !partition.write().isInitial()
                 || (number < written.length() && written.get(number) != null)) {
             if (number >= written.length()) {
                 written = longer(written, number);

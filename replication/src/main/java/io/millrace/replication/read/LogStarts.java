@@ -104,8 +104,16 @@ public final class LogStarts {
         limits = topics;
     }
 
-    public Retention limits(PartitionId partition) {
-        return limits(partition.topic());
+    public Retention limits(PartitionId id) {
+        Partition partition = table.get(id);
+        return partition == null ? limits(id.topic()) : limits(partition);
+    }
+
+    /** A mirror follows the log start of its source instead of its own limits. */
+    private Retention limits(Partition partition) {
+        return partition.write().isMirror()
+                ? Retention.FOREVER
+                : limits(partition.id().topic());
     }
 
     public Retention limits(UUID topic) {
@@ -138,7 +146,7 @@ public final class LogStarts {
 
     /** As {@link #readable(Partition)}, but null if that would read the index. Does not block. */
     public @Nullable Partition readableInMemory(Partition partition) {
-        Retention kept = limits(partition.id());
+        Retention kept = limits(partition);
         if (kept.millis() == Retention.UNLIMITED || partition.logStart() == partition.logEnd()) {
             return partition;
         }
@@ -154,7 +162,7 @@ public final class LogStarts {
         if (cached != null) {
             return cached;
         }
-        Retention kept = limits(partition.id());
+        Retention kept = limits(partition);
         long now = nowMillis() - kept.graceMillis();
         if (rows != null) {
             return look(rows, partition, kept, now);
@@ -190,7 +198,7 @@ public final class LogStarts {
 
     /** Returns the partition without the records that have expired but can still be read. */
     Partition offered(Partition partition, Rows rows) {
-        return Expiry.readable(rows, partition, limits(partition.id()), nowMillis());
+        return Expiry.readable(rows, partition, limits(partition), nowMillis());
     }
 
     private Partition look(Rows rows, Partition partition, Retention kept, long nowMillis) {
@@ -213,7 +221,7 @@ public final class LogStarts {
     }
 
     private RetentionOutlook outlook(Rows rows, Partition partition) {
-        Retention kept = limits(partition.id());
+        Retention kept = limits(partition);
         long start = offered(partition, rows).logStart();
         ExtentRow first = ExtentRows.locate(rows, partition.handle(), start);
         if (first == null) {
@@ -246,7 +254,7 @@ public final class LogStarts {
         return serving.call(() -> {
             try (PartitionIndex.View view = index.view()) {
                 Expiry.Step step = Expiry.towards(trim.logStart(), view, partition, maxExtents);
-                return new TrimPartition(trim.partition(), step.logStart());
+                return new TrimPartition(trim.partition(), step.logStart(), trim.mirrorVersion());
             }
         });
     }

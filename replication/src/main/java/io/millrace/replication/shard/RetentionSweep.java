@@ -90,8 +90,8 @@ public final class RetentionSweep {
             return false;
         }
         if (!round.hasNext()) {
-            due.keySet().removeIf(id -> shard.table().get(id) == null);
-            pinned.removeIf(id -> shard.table().get(id) == null);
+            due.keySet().removeIf(this::isAbsentOrMirror);
+            pinned.removeIf(this::isAbsentOrMirror);
             lossy.retainAll(pinned);
             shard.starts().forgetUnless(id -> shard.table().get(id) != null);
             round = shard.table()
@@ -108,9 +108,14 @@ public final class RetentionSweep {
         List<CompletableFuture<CommandResult>> trimmed = new ArrayList<>();
         long deadline = nanoTime.getAsLong() + Executed.TIMEOUT.toNanos();
         trims.forEach(trim -> trimmed.add(shard.propose(trim, deadline)));
-        // A refused trim means that the partition was deleted in the meantime.
+        // A refused trim means that the partition was deleted, or has become a mirror, in the meantime.
         trimmed.forEach(each -> Executed.await(each, shard.id(), "record expiration"));
         return !trims.isEmpty();
+    }
+
+    private boolean isAbsentOrMirror(PartitionId id) {
+        Partition partition = shard.table().get(id);
+        return partition == null || partition.write().isMirror();
     }
 
     private List<Partition> candidates(long now) {

@@ -26,6 +26,7 @@ import io.millrace.replication.extent.StoredExtents;
 import io.millrace.replication.read.BlockReads;
 import io.millrace.replication.read.GroupReads;
 import io.millrace.replication.read.LogStarts;
+import io.millrace.replication.read.MirrorReads;
 import io.millrace.replication.read.PartitionReader;
 import io.millrace.replication.read.QueueReads;
 import io.millrace.replication.read.TransactionReads;
@@ -285,8 +286,8 @@ public final class Shard implements AutoCloseable {
      *
      * <p>Faults before the proposal have effect NOT_WRITTEN: NOT_LEADER, SHARD_UNAVAILABLE, UNKNOWN_PARTITION,
      * OVERLOADED, DEADLINE_EXCEEDED, STOPPING, INVALID_REQUEST, OUT_OF_ORDER_SEQUENCE, PRODUCER_FENCED,
-     * SESSION_EXPIRED, EXPECTED_OFFSET_MISMATCH (detail: the range that can be read). Every fault after the proposal
-     * has effect UNKNOWN.
+     * SESSION_EXPIRED, READ_ONLY_TOPIC, EXPECTED_OFFSET_MISMATCH (detail: the range that can be read); for a mirrored
+     * batch also FENCED and TOPIC_NOT_READY. Every fault after the proposal has effect UNKNOWN.
      *
      * @param deadlineNanos on the monotonic clock of the shard: a batch that is not proposed by then is refused
      * @throws io.millrace.record.InvalidBatchException if the bytes are not exactly one batch
@@ -604,6 +605,11 @@ public final class Shard implements AutoCloseable {
     /** Returns which records of this shard are in the object store. */
     public BlockReads tiers() {
         return new BlockReads(this::viewing);
+    }
+
+    /** Returns the write modes of partitions, and the progress of their links. */
+    public MirrorReads mirrors() {
+        return new MirrorReads(this::viewing);
     }
 
     /** Returns the state of work queues on this shard's partitions. */

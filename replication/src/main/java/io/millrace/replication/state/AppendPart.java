@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * @param length size of the batch in bytes
  * @param factsLength size of its facts in bytes; 0: it has none
  * @param producerId -1: none
- * @param leaderEpoch epoch base of the partition + Raft term
+ * @param leaderEpoch epoch base of the partition + Raft term; for a mirrored batch, that of its source
  * @param coordinatorEpoch of the transaction coordinator, for control batches: reserved
- * @param atOffset the base offset may skip offsets (mirror, restore)
+ * @param mirrored a link has copied the batch. It may skip offsets, and changes no state of producers or transactions
  * @param transaction null: the batch belongs to no transaction
  */
 public record AppendPart(
@@ -31,7 +31,7 @@ public record AppendPart(
         long maxTimestamp,
         int leaderEpoch,
         int coordinatorEpoch,
-        boolean atOffset,
+        boolean mirrored,
         @Nullable InTransaction transaction) {
     private static final int TRANSACTIONAL = 0x10;
     private static final int CONTROL = 0x20;
@@ -46,6 +46,15 @@ public record AppendPart(
 
     /** Creates the part for a batch at an offset. */
     public static AppendPart of(BatchHeader batch, int partition, long baseOffset, int leaderEpoch) {
+        return of(batch, partition, baseOffset, leaderEpoch, false);
+    }
+
+    /** Creates the part for a batch that keeps the offset of its source. */
+    public static AppendPart ofMirrored(BatchHeader batch, int partition, int leaderEpoch) {
+        return of(batch, partition, batch.baseOffset(), leaderEpoch, true);
+    }
+
+    private static AppendPart of(BatchHeader batch, int partition, long baseOffset, int leaderEpoch, boolean mirrored) {
         return new AppendPart(
                 partition,
                 baseOffset,
@@ -61,7 +70,7 @@ public record AppendPart(
                 batch.maxTimestamp(),
                 leaderEpoch,
                 0,
-                false,
+                mirrored,
                 null);
     }
 
@@ -90,7 +99,7 @@ public record AppendPart(
                 maxTimestamp,
                 leaderEpoch,
                 coordinatorEpoch,
-                atOffset,
+                mirrored,
                 owner);
     }
 
@@ -98,14 +107,14 @@ public record AppendPart(
         return baseOffset + lastOffsetDelta;
     }
 
-    /** Returns whether an idempotent producer wrote the batch: it has a producer id and a sequence. */
+    /** Returns whether an idempotent producer of this cluster wrote the batch: it has a producer id and a sequence. */
     public boolean isIdempotent() {
-        return producerId >= 0 && baseSequence >= 0;
+        return producerId >= 0 && baseSequence >= 0 && !mirrored;
     }
 
-    /** Returns whether the batch's attributes say that it belongs to a transaction. */
+    /** Returns whether the batch's attributes say that it belongs to a transaction of this cluster. */
     public boolean isTransactional() {
-        return (attributes & (TRANSACTIONAL | CONTROL)) != 0;
+        return (attributes & (TRANSACTIONAL | CONTROL)) != 0 && !mirrored;
     }
 
     public boolean isMarker() {

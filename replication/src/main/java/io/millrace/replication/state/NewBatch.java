@@ -1,6 +1,7 @@
 package io.millrace.replication.state;
 
 import io.millrace.record.BatchHeader;
+import io.millrace.replication.state.mode.WriteState;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param ids message ids: records whose ids were stored before are removed; null: ids are not checked
  * @param anyFirstSequence whether an unknown producer may begin at another sequence than 0
  * @param transaction which its coordinator has confirmed; null: the batch is not transactional
+ * @param mirrorVersion the version of the write mode under which a link has copied the batch, which then keeps its offset
+ *     and leader epoch; {@link WriteState#LOCAL}: a client of this cluster wrote it
  */
 public record NewBatch(
         PartitionId partition,
@@ -20,7 +23,8 @@ public record NewBatch(
         long expectedEnd,
         @Nullable MessageIds ids,
         boolean anyFirstSequence,
-        @Nullable TransactionTag transaction) {
+        @Nullable TransactionTag transaction,
+        long mirrorVersion) {
     public static final long ANY_END = -1;
 
     /** @throws IllegalArgumentException if the buffer contains anything but one batch */
@@ -30,7 +34,15 @@ public record NewBatch(
             long expectedEnd,
             @Nullable MessageIds ids,
             boolean anyFirstSequence) {
-        this(partition, BatchHeader.read(bytes, bytes.position()), bytes, expectedEnd, ids, anyFirstSequence, null);
+        this(
+                partition,
+                BatchHeader.read(bytes, bytes.position()),
+                bytes,
+                expectedEnd,
+                ids,
+                anyFirstSequence,
+                null,
+                WriteState.LOCAL);
         if (header.sizeInBytes() != bytes.remaining()) {
             throw new IllegalArgumentException("the batch has " + header.sizeInBytes()
                     + " bytes according to its header, but its buffer has " + bytes.remaining());
@@ -43,10 +55,22 @@ public record NewBatch(
 
     /** Returns the batch with other message ids; null: none. */
     public NewBatch with(@Nullable MessageIds next) {
-        return new NewBatch(partition, header, bytes, expectedEnd, next, anyFirstSequence, transaction);
+        return new NewBatch(partition, header, bytes, expectedEnd, next, anyFirstSequence, transaction, mirrorVersion);
     }
 
     public NewBatch in(TransactionTag owner) {
-        return new NewBatch(partition, header, bytes, expectedEnd, ids, anyFirstSequence, owner);
+        return new NewBatch(partition, header, bytes, expectedEnd, ids, anyFirstSequence, owner, mirrorVersion);
+    }
+
+    /** Returns the batch as a link's copy, under a version of the partition's write mode. */
+    public NewBatch mirrored(long version) {
+        if (version == WriteState.LOCAL) {
+            throw new IllegalArgumentException("a mirrored batch needs the version of its partition's write mode");
+        }
+        return new NewBatch(partition, header, bytes, expectedEnd, null, false, null, version);
+    }
+
+    public boolean isMirrored() {
+        return mirrorVersion != WriteState.LOCAL;
     }
 }

@@ -1,10 +1,12 @@
 package io.millrace.replication.state;
 
+import io.millrace.replication.state.mode.WriteState;
+
 /**
  * A partition as stored in its row.
  *
  * @param handle local to the shard, never reused
- * @param epochBase leader epoch = base + Raft term
+ * @param epochBase leader epoch = base + Raft term. Mirrored batches have epochs below it
  * @param firstOffset of this element of the partition's chain
  * @param lastStableOffset first offset of the oldest open transaction, else the log end; may be below the log start
  * @param records in [logStart, logEnd)
@@ -30,7 +32,8 @@ public record Partition(
         long maxTimestamp,
         long checksum,
         long checksumFrom,
-        MarkerBounds markers) {
+        MarkerBounds markers,
+        WriteState write) {
 
     /** Creates a partition in its state before the first write. */
     public static Partition fresh(ShardCommand.NewPartition made, int handle) {
@@ -49,7 +52,8 @@ public record Partition(
                 -1,
                 RollingChecksum.START,
                 first,
-                MarkerBounds.NONE);
+                MarkerBounds.NONE,
+                WriteState.of(made.mode(), made.modeVersion()));
     }
 
     /** Returns the leader epoch of records that are written in a Raft term. */
@@ -78,7 +82,8 @@ public record Partition(
                 maxTimestamp,
                 checksum,
                 checksumFrom,
-                markers);
+                markers,
+                write);
     }
 
     /** Returns whether an open transaction has records in the partition. */
@@ -112,7 +117,8 @@ public record Partition(
                 maxTimestamp,
                 checksum,
                 checksumFrom,
-                markers);
+                markers,
+                write);
     }
 
     public Partition withEpochBase(int base) {
@@ -130,7 +136,27 @@ public record Partition(
                 maxTimestamp,
                 checksum,
                 checksumFrom,
-                markers);
+                markers,
+                write);
+    }
+
+    public Partition with(WriteState next) {
+        return new Partition(
+                id,
+                handle,
+                epochBase,
+                firstOffset,
+                logStart,
+                logEnd,
+                lastStableOffset,
+                records,
+                bytes,
+                leaderEpoch,
+                maxTimestamp,
+                checksum,
+                checksumFrom,
+                markers,
+                next);
     }
 
     public Partition withLastStableOffset(long offset) {
@@ -148,12 +174,14 @@ public record Partition(
                 maxTimestamp,
                 checksum,
                 checksumFrom,
-                markers);
+                markers,
+                write);
     }
 
     /**
      * Returns the partition after a batch was appended. The part's base offset is at or above the log end. After a
-     * marker, the caller must set the last stable offset, which depends on the other open transactions.
+     * marker, the caller must set the last stable offset, which depends on the other open transactions. A mirrored
+     * marker ends no transaction here, and the records of an aborted one were not copied.
      */
     public Partition after(AppendPart part) {
         long end = part.lastOffset() + 1;
@@ -172,9 +200,10 @@ public record Partition(
                 Math.max(maxTimestamp, part.maxTimestamp()),
                 RollingChecksum.after(checksum, part),
                 checksumFrom,
-                transaction != null && part.isMarker()
-                        ? markers.after(part.baseOffset(), transaction.aborts())
-                        : markers);
+                part.isMarker()
+                        ? markers.after(part.baseOffset(), transaction != null && transaction.aborts())
+                        : markers,
+                write);
     }
 
     /**

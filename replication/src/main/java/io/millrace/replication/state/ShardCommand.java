@@ -2,6 +2,8 @@ package io.millrace.replication.state;
 
 import io.millrace.internal.v1.RestoreRowsCommand;
 import io.millrace.replication.state.expiry.ProducerExpiry;
+import io.millrace.replication.state.mode.WriteMode;
+import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueResult;
 import java.nio.ByteBuffer;
@@ -51,6 +53,9 @@ public sealed interface ShardCommand<R extends CommandResult> {
     /** A command of backups and tiered storage. The package {@code tier} declares them. */
     non-sealed interface Tiering<R extends CommandResult> extends ShardCommand<R> {}
 
+    /** A command of read-only topics and mirrors. The package {@code mirror} declares them. */
+    non-sealed interface Mirroring<R extends CommandResult> extends ShardCommand<R> {}
+
     /** Changes nothing. A read that follows it on the same replica sees all writes that were acknowledged before it. */
     record ReadBarrier() implements ShardCommand<BarrierPassed> {}
 
@@ -64,7 +69,7 @@ public sealed interface ShardCommand<R extends CommandResult> {
 
         @Override
         public int extraHeaderBytes() {
-            return partitions.size() * 40;
+            return partitions.size() * 52;
         }
     }
 
@@ -80,8 +85,14 @@ public sealed interface ShardCommand<R extends CommandResult> {
      *
      * @param epochBase leader epoch = base + Raft term; at least 0
      * @param firstOffset first offset of this element of the partition's chain
+     * @param modeVersion as {@link WriteState#version}; any but 0 needs formats 3
      */
-    record NewPartition(PartitionId id, int epochBase, long firstOffset) {}
+    record NewPartition(PartitionId id, int epochBase, long firstOffset, WriteMode mode, long modeVersion) {
+        /** Creates a partition that clients write. */
+        public NewPartition(PartitionId id, int epochBase, long firstOffset) {
+            this(id, epochBase, firstOffset, WriteMode.WRITABLE, 0);
+        }
+    }
 
     /**
      * Deletes rows of a topic's partitions; their bytes are dead. The command is sent again until no row is left. Until
@@ -106,9 +117,18 @@ public sealed interface ShardCommand<R extends CommandResult> {
 
     /**
      * Raises the log start of a partition: records below it are permanently deleted. The log start never falls; a lower
-     * offset changes nothing. The proposer ensures that one apply does not drop too many extents.
+     * offset changes nothing. The proposer ensures that one apply does not drop too many extents. A mirror
+     * accepts the command only from its link.
+     *
+     * @param mirrorVersion the version of the write mode that the link has read; {@link WriteState#LOCAL}: the command
+     *     is not from a link
      */
-    record TrimPartition(PartitionId partition, long logStart) implements ShardCommand<PartitionTrimmed> {}
+    record TrimPartition(PartitionId partition, long logStart, long mirrorVersion)
+            implements ShardCommand<PartitionTrimmed> {
+        public TrimPartition(PartitionId partition, long logStart) {
+            this(partition, logStart, WriteState.LOCAL);
+        }
+    }
 
     /** The new log start of the partition, and the totals of the extents that were dropped. */
     record PartitionTrimmed(long logStart, long records, long bytes) implements CommandResult {}
@@ -214,9 +234,7 @@ public sealed interface ShardCommand<R extends CommandResult> {
 
         @Override
         public int extraHeaderBytes() {
-            return positions.stream()
-                    .mapToInt(one -> POSITION_BYTES + one.metadata().length() * 3)
-                    .sum();
+            return positions.stream().mapToInt(StoredPosition::headerBytes).sum();
         }
     }
 
@@ -230,7 +248,12 @@ public sealed interface ShardCommand<R extends CommandResult> {
      * @param leaderEpoch of the last record before the position; -1: not known
      * @param metadata at most {@link Position#MAX_METADATA_BYTES} in UTF-8
      */
-    record StoredPosition(PartitionId partition, long position, int leaderEpoch, String metadata) {}
+    record StoredPosition(PartitionId partition, long position, int leaderEpoch, String metadata) {
+        /** Returns an estimate of its size in an entry's header. */
+        public int headerBytes() {
+            return StorePositions.POSITION_BYTES + metadata.length() * 3;
+        }
+    }
 
     /** Deletes positions of a group. */
     record DropPositions(UUID group, List<PartitionId> partitions)

@@ -7,6 +7,7 @@ import io.millrace.replication.ShardConfig;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.MessageIds;
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.EndReassignment;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.SetFence;
 import io.millrace.replication.state.sequence.JointSequencer;
@@ -59,6 +60,12 @@ final class EntryAssembler {
      */
     private long fencingEntry = -1;
 
+    /**
+     * The newest entry in flight that changes write modes or epoch bases; -1: none. No batch follows it until it is
+     * applied. Other commands may, because they are checked when they are applied.
+     */
+    private long modeEntry = -1;
+
     /** @param rows the applied rows, which are read only for batches with message ids */
     EntryAssembler(ShardConfig config, Sequencer.AppliedState applied, Supplier<Rows> rows) {
         this.config = config;
@@ -85,6 +92,10 @@ final class EntryAssembler {
             if (request == null) {
                 break;
             }
+            if (modeEntry >= 0 && appendsBatches(request)) {
+                requests.putBack(List.of(request));
+                return false;
+            }
             headerBytes += request.headerBytes();
             if (headerBytes + entry.attachedBytes() > MAX_HEADER_BYTES) {
                 requests.putBack(List.of(request));
@@ -106,6 +117,9 @@ final class EntryAssembler {
                 if (command.command() instanceof SetFence || command.command() instanceof EndReassignment) {
                     fencingEntry = sequencer.entry();
                 }
+                if (command.command() instanceof SetWriteMode) {
+                    modeEntry = sequencer.entry();
+                }
                 entry.add(command);
                 if (command.command() instanceof TakeSnapshot) {
                     break; // its view has the whole entry
@@ -115,6 +129,10 @@ final class EntryAssembler {
             }
         }
         return true;
+    }
+
+    private static boolean appendsBatches(WriteRequest request) {
+        return !(request instanceof Command command) || command.command() instanceof WriteMarkers;
     }
 
     /** Any thread. */
@@ -134,11 +152,15 @@ final class EntryAssembler {
         if (number >= fencingEntry) {
             fencingEntry = -1;
         }
+        if (number >= modeEntry) {
+            modeEntry = -1;
+        }
     }
 
     /** Discards the state of all entries in flight, which are lost or applied. Returns the number of the last one. */
     long reset() {
         fencingEntry = -1;
+        modeEntry = -1;
         sequencer.reset();
         ids.reset(sequencer.entry());
         return sequencer.entry() - 1;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.mode.WriteState;
 import io.millrace.testing.Seeds;
 import java.util.HashMap;
 import java.util.List;
@@ -96,6 +97,7 @@ class PartitionTableTest {
                 before.maxTimestamp(),
                 before.checksum(),
                 before.checksumFrom(),
-                before.markers());
+                before.markers(),
+                WriteState.INITIAL);
     }
 }

@@ -8,6 +8,7 @@ import com.google.protobuf.UnknownFieldSet;
 import io.millrace.replication.state.codec.FactsCodec;
 import io.millrace.replication.state.codec.HeaderCodec;
 import io.millrace.replication.state.command.CommandTypes;
+import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.queue.FirstLeases;
 import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.replication.state.queue.ParkedKey;
@@ -63,7 +64,8 @@ class FormatsTest {
             1_700_000_000_123L,
             -77,
             100,
-            Partition.MarkerBounds.NONE);
+            Partition.MarkerBounds.NONE,
+            WriteState.INITIAL);
     /** As version 1 had it: the checksum begins where the row ends. */
     private static final Partition PARTITION_1 = new Partition(
             Histories.partition(3),
@@ -79,7 +81,8 @@ class FormatsTest {
             1_700_000_000_123L,
             RollingChecksum.START,
             120,
-            Partition.MarkerBounds.NONE);
+            Partition.MarkerBounds.NONE,
+            WriteState.INITIAL);
 
     private static final Producer PRODUCER = new Producer(
             (short) 3, 0, -1, List.of(new Producer.Batch(0, 4, 100, 77), new Producer.Batch(5, 5, 105, 88)));
@@ -418,7 +421,7 @@ class FormatsTest {
         refuses(2, OwnershipRow.encode(OWNED), value -> OwnershipRow.decode(OWNED.partition(), value));
         refuses(2, InstanceRow.encode(INSTANCE), value -> InstanceRow.decode("host-1", value));
         refuses(2, SubscriptionRow.encode(EARLY), value -> SubscriptionRow.decode("later", value));
-        refuses(4, PartitionRow.encode(PARTITION), value -> PartitionRow.decode(1, value));
+        refuses(5, PartitionRow.encode(PARTITION), value -> PartitionRow.decode(1, value));
         refuses(2, CleaningRow.encode(CLEANED), CleaningRow::decode);
         refuses(3, PositionRow.encode(POSITION), PositionRow::decode);
         refuses(2, ProducerRow.encode(PRODUCER), ProducerRow::decode);

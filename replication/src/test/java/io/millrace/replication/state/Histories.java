@@ -2,6 +2,7 @@ package io.millrace.replication.state;
 
 import io.millrace.record.BatchHeader;
 import io.millrace.replication.state.apply.Applier;
+import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.row.OpenRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.PositionRow;
@@ -56,7 +57,15 @@ public final class Histories {
 
     /** A batch of which the sequencer reads the header only. */
     public static NewBatch newBatch(int partition, BatchHeader header) {
-        return new NewBatch(partition(partition), header, ByteBuffer.allocate(0), NewBatch.ANY_END, null, false, null);
+        return new NewBatch(
+                partition(partition),
+                header,
+                ByteBuffer.allocate(0),
+                NewBatch.ANY_END,
+                null,
+                false,
+                null,
+                WriteState.LOCAL);
     }
 
     /** Applies an entry whose payload lies at the start of a file that is named after the index. */

@@ -14,6 +14,7 @@ import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.codec.HeaderCodec;
+import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.queue.PendingAcks;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueCommands;
@@ -139,8 +140,8 @@ class TransactionFormatsTest {
         OpenRows.addFirstOffset(rows, 1, 20);
         assertThat(OpenRows.get(rows, 1, 7)).isEqualTo(open);
         AbortedRows.put(rows, 1, new AbortedRanges.Range(7, 10, 16), 17);
-        Partition partition =
-                new Partition(P0, 1, 0, 0, 2, 21, 20, 19, 900, 3, 1000, -77, 0, new MarkerBounds(18, 19, 17));
+        Partition partition = new Partition(
+                P0, 1, 0, 0, 2, 21, 20, 19, 900, 3, 1000, -77, 0, new MarkerBounds(18, 19, 17), WriteState.INITIAL);
         PartitionRow.put(rows, partition);
         assertThat(PartitionRow.get(rows, 1)).isEqualTo(partition);
         Position position = new Position(

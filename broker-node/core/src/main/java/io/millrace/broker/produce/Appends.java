@@ -178,6 +178,34 @@ public record Appends(
         }
     }
 
+    /**
+     * Appends a batch that a link has copied, unchanged and at its own offset. Only its size and CRC are checked, because
+     * the source has accepted it. Does not block. The future fails as that of {@link Shard#append(NewBatch, long)}.
+     *
+     * @param expectedEnd the log end after the previous batch, so that no batch passes one that has failed
+     * @param version of the partition's write mode
+     */
+    public CompletableFuture<Appended> mirrored(
+            Place place, ByteBuffer batch, long expectedEnd, long version, long deadlineNanos) {
+        try {
+            int maxBytes = batchLimits.limits().maxBatchBytes();
+            if (batch.remaining() > maxBytes) {
+                throw Faults.failed(
+                        ErrorCode.BATCH_TOO_LARGE,
+                        place.resource(),
+                        "The source has a batch of " + batch.remaining() + " bytes, but this broker allows " + maxBytes
+                                + ". Raise limits.max-batch-bytes.",
+                        new Fault.LimitHit("limits.max-batch-bytes", maxBytes, batch.remaining()));
+            }
+            requireSpace(place.shard().id(), place.resource(), batch.remaining());
+            var unused = BatchValidator.verify(batch, batch.position());
+            NewBatch copy = new NewBatch(place.id(), batch, expectedEnd).mirrored(version);
+            return named(place.shard().append(copy, deadlineNanos), List.of(place));
+        } catch (FaultException | InvalidBatchException e) {
+            return CompletableFuture.failedFuture(refusal(e, new Received(place, batch, expectedEnd)));
+        }
+    }
+
     private static CompletableFuture<NewBatch> tagged(
             CompletableFuture<NewBatch> batch, @Nullable CompletableFuture<TransactionTag> transaction) {
         return transaction == null ? batch : batch.thenCombine(transaction, NewBatch::in);

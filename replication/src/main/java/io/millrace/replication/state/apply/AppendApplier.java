@@ -10,6 +10,7 @@ import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.codec.FactsCodec;
+import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.IdRows;
@@ -29,7 +30,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the append parts of one entry. Adjacent batches of a partition become one extent. Used once. */
+/** Applies the append parts of one entry. Adjacent batches of a partition and leader epoch become one extent. Used once. */
 public final class AppendApplier {
     private final EntryContext context;
     private final long timeMicros;
@@ -151,13 +152,19 @@ public final class AppendApplier {
     }
 
     private void check(AppendPart part, Partition before) {
-        boolean follows = part.atOffset() ? part.baseOffset() >= before.logEnd() : part.baseOffset() == before.logEnd();
+        WriteMode mode = before.write().mode();
+        if (part.mirrored() != (mode == WriteMode.MIRROR) || (mode == WriteMode.READ_ONLY && !part.isMarker())) {
+            throw violation("the write mode " + mode + " of partition " + before.id()
+                    + " does not allow the batch at offset " + part.baseOffset());
+        }
+        boolean follows = part.mirrored() ? part.baseOffset() >= before.logEnd() : part.baseOffset() == before.logEnd();
         if (!follows) {
             throw violation("unexpected base offset " + part.baseOffset() + " in partition " + before.id()
                     + "; the log end offset is " + before.logEnd());
         }
         long epoch = before.epochBase() + context.term();
-        if (part.leaderEpoch() != epoch || part.leaderEpoch() < before.leaderEpoch()) {
+        boolean isExpected = part.mirrored() ? part.leaderEpoch() < before.epochBase() : part.leaderEpoch() == epoch;
+        if (!isExpected || part.leaderEpoch() < Math.max(0, before.leaderEpoch())) {
             throw violation("unexpected leader epoch " + part.leaderEpoch() + " in partition " + before.id() + "; term "
                     + context.term() + " corresponds to epoch " + epoch + ", and the previous epoch was "
                     + before.leaderEpoch());
@@ -169,7 +176,7 @@ public final class AppendApplier {
     }
 
     private void addToRun(AppendPart part, Extent place, long maxTimestamp) {
-        if (run != null && run.partition == part.partition() && run.lastOffset + 1 == part.baseOffset()) {
+        if (run != null && run.isFollowedBy(part)) {
             run.add(part, maxTimestamp);
             return;
         }
@@ -188,9 +195,10 @@ public final class AppendApplier {
         return new IllegalStateException("entry " + context.raftIndex() + " of term " + context.term() + ": " + what);
     }
 
-    /** Batches of one partition that are adjacent both in the frame and in their offsets. */
+    /** Batches of one partition and leader epoch that are adjacent both in the frame and in their offsets. */
     private static final class Run {
         private final int partition;
+        private final int leaderEpoch;
         private final long baseOffset;
         private final Extent first;
         private final long appendedMillis;
@@ -202,10 +210,17 @@ public final class AppendApplier {
 
         Run(AppendPart part, Extent place, long maxTimestamp, long appendedMillis) {
             partition = part.partition();
+            leaderEpoch = part.leaderEpoch();
             baseOffset = part.baseOffset();
             first = place;
             this.appendedMillis = appendedMillis;
             add(part, maxTimestamp);
+        }
+
+        boolean isFollowedBy(AppendPart part) {
+            return partition == part.partition()
+                    && lastOffset + 1 == part.baseOffset()
+                    && leaderEpoch == part.leaderEpoch();
         }
 
         void add(AppendPart part, long runningMaxTimestamp) {

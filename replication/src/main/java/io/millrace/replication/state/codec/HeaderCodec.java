@@ -80,7 +80,7 @@ public final class HeaderCodec {
                 .setMaxTimestamp(part.maxTimestamp())
                 .setLeaderEpoch(part.leaderEpoch())
                 .setCoordinatorEpoch(part.coordinatorEpoch())
-                .setAtOffset(part.atOffset())
+                .setAtOffset(part.mirrored())
                 .build();
     }
 

@@ -29,6 +29,8 @@ public final class CommandTypes {
                     TransactionTypes.TYPES,
                     ReassignmentCommands.TYPES,
                     TieringCommands.TYPES,
+                    WriteModeCommands.TYPES,
+                    MirrorCommands.TYPES,
                     MaintenanceCommands.TYPES)
             .flatMap(List::stream)
             .toList();

@@ -23,6 +23,8 @@ import io.millrace.replication.state.ShardCommand.ProducerKey;
 import io.millrace.replication.state.ShardCommand.ProducersExpired;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.mirror.WriteRefusals;
+import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.BlockRows;
 import io.millrace.replication.state.row.EpochRow;
@@ -47,7 +49,9 @@ final class PartitionCommands {
                                     one -> new NewPartition(
                                             partition(one.getTopicId(), one.getNumber()),
                                             one.getEpochBase(),
-                                            one.getFirstOffset()))),
+                                            one.getFirstOffset(),
+                                            WireValues.mode(one.getWriteModeValue()),
+                                            one.getModeVersion()))),
                             PartitionCommands::create)
                     .forwarded(
                             wire -> wire.getPartitionsCreatedBuilder(),
@@ -68,8 +72,11 @@ final class PartitionCommands {
             CommandType.of(
                             TrimPartition.class,
                             wire -> wire.getTrimPartitionBuilder(),
-                            (c, out) -> out.setPartition(wire(c.partition())).setLogStart(c.logStart()),
-                            in -> new TrimPartition(partition(in.getPartition()), in.getLogStart()),
+                            (c, out) -> out.setPartition(wire(c.partition()))
+                                    .setLogStart(c.logStart())
+                                    .setMirrorVersion(c.mirrorVersion()),
+                            in -> new TrimPartition(
+                                    partition(in.getPartition()), in.getLogStart(), in.getMirrorVersion()),
                             PartitionCommands::trim)
                     .forwarded(
                             wire -> wire.getPartitionTrimmedBuilder(),
@@ -138,6 +145,13 @@ final class PartitionCommands {
         if (partition == null) {
             return new Refused(ErrorCode.UNKNOWN_PARTITION, "the partition is not in this shard", null);
         }
+        WriteState write = partition.write();
+        if (command.mirrorVersion() != WriteState.LOCAL && !write.acceptsLink(command.mirrorVersion())) {
+            return WriteRefusals.OUTDATED_LINK;
+        }
+        if (command.mirrorVersion() == WriteState.LOCAL && write.isMirror()) {
+            return WriteRefusals.forClient(write);
+        }
         context.changedPartitions().accept(partition.handle());
         long start = command.logStart();
         if (start > partition.logEnd()) {
@@ -176,7 +190,9 @@ final class PartitionCommands {
                     .setTopicId(bytes(one.id().topic()))
                     .setNumber(one.id().number())
                     .setEpochBase(one.epochBase())
-                    .setFirstOffset(one.firstOffset());
+                    .setFirstOffset(one.firstOffset())
+                    .setWriteModeValue(one.mode().number())
+                    .setModeVersion(one.modeVersion());
         }
     }
 

@@ -1,6 +1,7 @@
 package io.millrace.replication.state.command;
 
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.mirror.MirrorRow;
 import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.BlockRows;
@@ -55,6 +56,7 @@ final class PartitionDrop {
         OpenRows.deleteAll(rows, handle);
         AbortedRows.delete(rows, partition, 0, partition.logEnd());
         CleaningRow.delete(rows, handle);
+        MirrorRow.delete(rows, handle);
         BlockRows.deleteAll(rows, partition);
         RestoringRow.delete(rows, handle);
         QueueRows.deletePartition(rows, handle);

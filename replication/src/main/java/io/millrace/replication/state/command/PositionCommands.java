@@ -36,7 +36,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands about the positions of groups. A position changes in four ways only:
+ * Commands about the positions of groups. Apart from the copies of a link ({@link MirrorCommands}), a position
+ * changes in four ways only:
  * <ul>
  * <li>by a commit under its owner's epoch, which never moves it back;
  * <li>by a claim under a higher epoch, or a repeated claim by the same member;
@@ -365,17 +366,21 @@ public final class PositionCommands {
     }
 
     static void encodeStore(StorePositions command, io.millrace.internal.v1.StorePositions.Builder out) {
-        out.setGroupId(bytes(command.group())).setGeneration(command.generation());
-        for (StoredPosition one : command.positions()) {
-            out.addPositionsBuilder()
-                    .setPartition(wire(one.partition()))
-                    .setPosition(one.position())
-                    .setLeaderEpoch(one.leaderEpoch())
-                    .setMetadata(one.metadata());
-        }
+        out.setGroupId(bytes(command.group()))
+                .setGeneration(command.generation())
+                .addAllPositions(map(command.positions(), PositionCommands::encode));
     }
 
-    private static StoredPosition stored(io.millrace.internal.v1.StoredPosition in) {
+    static io.millrace.internal.v1.StoredPosition encode(StoredPosition one) {
+        return io.millrace.internal.v1.StoredPosition.newBuilder()
+                .setPartition(wire(one.partition()))
+                .setPosition(one.position())
+                .setLeaderEpoch(one.leaderEpoch())
+                .setMetadata(one.metadata())
+                .build();
+    }
+
+    static StoredPosition stored(io.millrace.internal.v1.StoredPosition in) {
         return new StoredPosition(
                 partition(in.getPartition()), in.getPosition(), in.getLeaderEpoch(), in.getMetadata());
     }

@@ -7,6 +7,7 @@ import io.millrace.error.FaultException;
 import io.millrace.internal.v1.PartitionOfTopic;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.row.RowBytes;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -55,6 +56,14 @@ final class WireValues {
             throw new UnknownEntryException("invalid partition number " + number);
         }
         return new PartitionId(uuid(topic), number);
+    }
+
+    static WriteMode mode(int number) {
+        WriteMode mode = WriteMode.of(number);
+        if (mode == null) {
+            throw new UnknownEntryException("unknown write mode " + number);
+        }
+        return mode;
     }
 
     static <A, B> List<B> map(List<A> values, Function<A, B> conversion) {

@@ -13,6 +13,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.ShardCommand.QueueChanged;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.mirror.WriteRefusals;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChangeCodec;
 import io.millrace.replication.state.queue.QueueCommands;
@@ -41,7 +42,12 @@ final class WorkQueueCommands {
 
     private static CommandResult onQueue(OnQueue command, long time, Rows rows) {
         QueueResult result = new QueueResult.Unknown();
-        for (Partition partition : partitions(command, rows)) {
+        List<Partition> partitions = partitions(command, rows);
+        if (command.change() instanceof QueueChange.Import
+                && !partitions.stream().allMatch(partition -> partition.write().isMirror())) {
+            return WriteRefusals.OUTDATED_LINK;
+        }
+        for (Partition partition : partitions) {
             // Open records count as not published yet: a new queue receives them, and a purge leaves them.
             boolean skipsRecords =
                     command.change() instanceof QueueChange.Attach || command.change() instanceof QueueChange.Purge;
@@ -82,7 +88,7 @@ final class WorkQueueCommands {
                 uuid(in.getTopicId()), in.hasNumber() ? in.getNumber() : OnQueue.ALL, uuid(in.getQueueId()), change);
     }
 
-    /** Whether brokers forward the change: users make such changes, and only the leader makes the others. */
+    /** Whether brokers forward the change: users and links make such changes, and only the leader makes the others. */
     private static boolean isForwardable(QueueChange change) {
         return change instanceof QueueChange.Attach
                 || change instanceof QueueChange.Detach
@@ -91,6 +97,7 @@ final class WorkQueueCommands {
                 || change instanceof QueueChange.Purge
                 || change instanceof QueueChange.Forget
                 || change instanceof QueueChange.Park
+                || change instanceof QueueChange.Import
                 || change instanceof QueueChange.Postpone;
     }
 
@@ -115,6 +122,8 @@ final class WorkQueueCommands {
             QueueRecord.State state = postponed.state();
             wire.setPostponed(
                     QueuePostponed.newBuilder().setDone(state == null).setState(state == null ? 0 : state.number()));
+        } else if (result instanceof QueueResult.Imported imported) {
+            wire.setImported(imported.low());
         } else if (result instanceof QueueResult.Unknown) {
             wire.setUnknown(true);
         } else {
@@ -136,6 +145,7 @@ final class WorkQueueCommands {
             case FORGOTTEN -> new QueueResult.Forgotten(wire.getForgotten());
             case PARKED -> new QueueResult.Parked(wire.getParked());
             case POSTPONED -> new QueueResult.Postponed(state(wire.getPostponed()));
+            case IMPORTED -> new QueueResult.Imported(wire.getImported());
             case UNKNOWN -> new QueueResult.Unknown();
             case RESULT_NOT_SET -> throw WireValues.unknownResult();
         };

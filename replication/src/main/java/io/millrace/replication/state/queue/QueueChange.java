@@ -1,5 +1,7 @@
 package io.millrace.replication.state.queue;
 
+import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +29,47 @@ public sealed interface QueueChange {
      * must not be delivering. Answers {@link QueueResult.Attached}. Needs formats 3.
      */
     record Reset(long to) implements QueueChange {}
+
+    /**
+     * Replaces all state of the queue on a mirrored partition by that of its source. The leader must not be delivering.
+     * Answers {@link QueueResult.Imported}. Needs formats 3.
+     *
+     * @param low records below it are finished, unless they are listed. It is limited to the log's offsets
+     * @param records waiting and dead records; those at or above the mark are ignored
+     * @param sourceMicros the source's shard time, to which the times of the records refer
+     */
+    record Import(long low, List<QueueRecord> records, long sourceMicros) implements QueueChange {
+        private static final int MAX_BYTES = 90 << 10;
+
+        public Import {
+            records = List.copyOf(records);
+        }
+
+        /** Returns an import that fits into an entry. Its mark is lowered to the first record that does not fit. */
+        public static Import fitting(long low, List<QueueRecord> records, long sourceMicros) {
+            List<QueueRecord> sorted = records.stream()
+                    .filter(record -> record.offset() < low)
+                    .sorted(Comparator.comparingLong(QueueRecord::offset))
+                    .toList();
+            int bytes = 0;
+            for (int i = 0; i < sorted.size(); i++) {
+                bytes += sizeOf(sorted.get(i));
+                if (bytes > MAX_BYTES) {
+                    return new Import(sorted.get(i).offset(), sorted.subList(0, i), sourceMicros);
+                }
+            }
+            return new Import(low, sorted, sourceMicros);
+        }
+
+        @Override
+        public int sizeInBytes() {
+            return records.stream().mapToInt(Import::sizeOf).sum();
+        }
+
+        private static int sizeOf(QueueRecord record) {
+            return 80 + record.reason().getBytes(StandardCharsets.UTF_8).length;
+        }
+    }
 
     /**
      * Leases records. It is committed before any of them is delivered. Answers {@link QueueResult.Leased}.

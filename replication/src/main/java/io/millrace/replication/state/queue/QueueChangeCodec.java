@@ -5,6 +5,7 @@ import io.millrace.internal.v1.DelayedRecord;
 import io.millrace.internal.v1.DetachQueue;
 import io.millrace.internal.v1.FirstLeaseRecords;
 import io.millrace.internal.v1.ForgetRecords;
+import io.millrace.internal.v1.ImportQueue;
 import io.millrace.internal.v1.LeaseRecords;
 import io.millrace.internal.v1.OffsetRange;
 import io.millrace.internal.v1.ParkKey;
@@ -45,6 +46,12 @@ public final class QueueChangeCodec {
             out.setDetach(DetachQueue.getDefaultInstance());
         } else if (change instanceof QueueChange.Reset reset) {
             out.setResetTo(reset.to());
+        } else if (change instanceof QueueChange.Import state) {
+            ImportQueue.Builder wire =
+                    out.getImportStateBuilder().setLow(state.low()).setSourceMicros(state.sourceMicros());
+            state.records()
+                    .forEach(one ->
+                            wire.addRecordsBuilder().setOffset(one.offset()).setRow(QueueRows.toMessage(one)));
         } else if (change instanceof QueueChange.Lease lease) {
             LeaseRecords.Builder records =
                     LeaseRecords.newBuilder().setHorizon(lease.horizon()).addAllAgain(lease.again());
@@ -191,6 +198,7 @@ public final class QueueChangeCodec {
             case ATTACH -> new QueueChange.Attach(in.getAttach().getAtStart());
             case DETACH -> new QueueChange.Detach();
             case RESET_TO -> new QueueChange.Reset(in.getResetTo());
+            case IMPORT_STATE -> imported(in.getImportState());
             case LEASE ->
                 new QueueChange.Lease(
                         in.getLease().getHorizon(),
@@ -227,6 +235,18 @@ public final class QueueChangeCodec {
                         in.getPostpone().getCancel());
             case CHANGE_NOT_SET -> null;
         };
+    }
+
+    private static @Nullable QueueChange imported(ImportQueue in) {
+        List<QueueRecord> all = new ArrayList<>(in.getRecordsCount());
+        for (ImportQueue.Record one : in.getRecordsList()) {
+            QueueRecord record = QueueRows.fromMessage(one.getOffset(), one.getRow());
+            if (record == null) {
+                return null;
+            }
+            all.add(record);
+        }
+        return new QueueChange.Import(in.getLow(), all, in.getSourceMicros());
     }
 
     private static @Nullable QueueChange settle(SettleRecords in) {

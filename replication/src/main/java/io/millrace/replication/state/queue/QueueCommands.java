@@ -45,10 +45,27 @@ public final class QueueCommands {
             QueueRows.put(rows, keys, QueueMark.at(Math.max(logStart, Math.min(reset.to(), logEnd))));
             return new QueueResult.Attached(false);
         }
+        if (change instanceof QueueChange.Import state) {
+            rows.deleteRange(Family.QUEUE, keys.first(), keys.last());
+            QueueMark mark = QueueMark.at(Math.max(logStart, Math.min(state.low(), logEnd)));
+            QueueRows.put(rows, keys, mark);
+            return importRecords(state, logStart, new OpenQueue(rows, keys, mark, logEnd, timeMicros));
+        }
         OpenQueue open = new OpenQueue(rows, keys, known, logEnd, timeMicros);
         QueueResult result = apply(change, logStart, open);
         open.close();
         return result;
+    }
+
+    private static QueueResult importRecords(QueueChange.Import state, long logStart, OpenQueue open) {
+        long low = open.mark().low();
+        for (QueueRecord record : state.records()) {
+            if (record.offset() >= logStart && record.offset() < low && record.state() != State.ACKED) {
+                open.move(open.find(record.offset()), record.imported(state.sourceMicros(), open.timeMicros()));
+            }
+        }
+        open.close();
+        return new QueueResult.Imported(low);
     }
 
     private static QueueResult attach(

@@ -152,6 +152,21 @@ public record QueueRecord(
         return hasRow() ? this : new QueueRecord(offset, state, attempt, failures, 0, ended, reason, known, timeMicros);
     }
 
+    /** Returns a record of another cluster with the times of this shard. No worker of this cluster holds it. */
+    QueueRecord imported(long sourceMicros, long timeMicros) {
+        LongUnaryOperator local = micros -> micros == 0 ? 0 : Math.max(1, timeMicros + (micros - sourceMicros));
+        return new QueueRecord(
+                offset,
+                state == State.LEASED ? State.READY : state,
+                attempt,
+                failures,
+                local.applyAsLong(dueMicros),
+                ended,
+                reason,
+                new RecordFacts(facts.keyHash(), facts.priority(), local.applyAsLong(facts.expiresMicros())),
+                Math.max(1, Math.min(timeMicros, local.applyAsLong(changedMicros))));
+    }
+
     QueueRecord leased(long timeMicros) {
         return new QueueRecord(offset, State.LEASED, attempt + 1, failures, 0, ended, reason, facts, timeMicros);
     }

@@ -16,6 +16,9 @@ public sealed interface QueueResult {
 
     record Detached(boolean existed) implements QueueResult {}
 
+    /** @param low the mark that was stored */
+    record Imported(long low) implements QueueResult {}
+
     /**
      * @param timeMicros shard time of the entry
      * @param purgedMicros shard time of the last purge; 0: there was none

@@ -258,6 +258,10 @@ public final class QueueRows {
     }
 
     static byte[] encode(QueueRecord record) {
+        return toMessage(record).toByteArray();
+    }
+
+    public static QueueRecordRow toMessage(QueueRecord record) {
         QueueRecordRow.Builder row = QueueRecordRow.newBuilder()
                 .setState(QueueRecordState.forNumber(record.state().number()))
                 .setAttempt(record.attempt())
@@ -274,29 +278,36 @@ public final class QueueRows {
         if (keyHash != null) {
             row.setKeyHash(keyHash);
         }
-        return row.build().toByteArray();
+        return row.build();
     }
 
     static QueueRecord decodeRecord(long offset, byte[] value) {
         try {
-            QueueRecordRow row = QueueRecordRow.parseFrom(value);
-            State state = State.of(row.getStateValue());
-            if (state == null) {
+            QueueRecord record = fromMessage(offset, QueueRecordRow.parseFrom(value));
+            if (record == null) {
                 throw QueueKeys.corrupt();
             }
-            return new QueueRecord(
-                    offset,
-                    state,
-                    row.getAttempt(),
-                    row.getFailures(),
-                    row.getDueMicros(),
-                    QueueChange.Kind.of(row.getEndedValue()),
-                    row.getReason(),
-                    new RecordFacts(
-                            row.hasKeyHash() ? row.getKeyHash() : null, row.getPriority(), row.getExpiresMicros()),
-                    row.getChangedMicros());
+            return record;
         } catch (InvalidProtocolBufferException e) {
             throw QueueKeys.corrupt();
         }
+    }
+
+    /** Returns null if this version does not know the record's state. */
+    public static @Nullable QueueRecord fromMessage(long offset, QueueRecordRow row) {
+        State state = State.of(row.getStateValue());
+        return state == null
+                ? null
+                : new QueueRecord(
+                        offset,
+                        state,
+                        row.getAttempt(),
+                        row.getFailures(),
+                        row.getDueMicros(),
+                        QueueChange.Kind.of(row.getEndedValue()),
+                        row.getReason(),
+                        new RecordFacts(
+                                row.hasKeyHash() ? row.getKeyHash() : null, row.getPriority(), row.getExpiresMicros()),
+                        row.getChangedMicros());
     }
 }

@@ -31,9 +31,13 @@ import io.millrace.replication.state.ShardCommand.RetireGroup;
 import io.millrace.replication.state.ShardCommand.SetOwners;
 import io.millrace.replication.state.ShardCommand.SetPosition;
 import io.millrace.replication.state.ShardCommand.StorePositions;
+import io.millrace.replication.state.ShardCommand.StoredPosition;
 import io.millrace.replication.state.ShardCommand.Subscribe;
 import io.millrace.replication.state.ShardCommand.TakeSums;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
+import io.millrace.replication.state.mirror.MirrorCommand.MirrorPositions;
+import io.millrace.replication.state.mirror.MirrorCommand.PutMirrorProgress;
+import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.EndReassignment;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.SetFence;
@@ -91,8 +95,10 @@ public final class Fences {
             rule(ClaimPosition.class, (c, fences) -> fences.handle(c.partition())),
             rule(CommitPosition.class, (c, fences) -> !c.checked() && fences.handle(c.partition())),
             rule(SetPosition.class, (c, fences) -> fences.handle(c.partition())),
-            rule(StorePositions.class, (c, fences) -> fences.positions(c)),
-            rule(PutPendingOffsets.class, (c, fences) -> fences.positions(c.offsets())),
+            rule(StorePositions.class, (c, fences) -> fences.positions(c.positions())),
+            rule(
+                    PutPendingOffsets.class,
+                    (c, fences) -> fences.positions(c.offsets().positions())),
             rule(
                     PutPendingCommit.class,
                     (c, fences) -> fences.partition(c.move().partition())),
@@ -121,6 +127,9 @@ public final class Fences {
                     RestoreRows.class,
                     (c, fences) -> ShardRestore.partitions(c).stream().anyMatch(fences::partition)
                             || ShardRestore.groups(c).stream().anyMatch(fences::groupOrAbsent)),
+            rule(SetWriteMode.class, (c, fences) -> c.partitions().stream().anyMatch(fences::partition)),
+            rule(MirrorPositions.class, (c, fences) -> fences.positions(c.positions())),
+            exempt(PutMirrorProgress.class), // names fenced partitions in its answer
             exempt(WriteMarkers.class), // skips fenced partitions, and reports that it is incomplete
             exempt(ReadBarrier.class), // the read that follows it is fenced
             exempt(CommitBlocks.class), // these three skip the blocks of fenced partitions
@@ -176,8 +185,8 @@ public final class Fences {
         return state.isInCutover() && FencedRow.existsInTopic(rows, topic);
     }
 
-    private boolean positions(StorePositions command) {
-        return command.positions().stream().anyMatch(one -> partition(one.partition()));
+    private boolean positions(List<StoredPosition> positions) {
+        return positions.stream().anyMatch(one -> partition(one.partition()));
     }
 
     private boolean producers(List<ProducerKey> keys) {

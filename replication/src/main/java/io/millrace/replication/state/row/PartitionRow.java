@@ -4,6 +4,8 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Partition.MarkerBounds;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.RollingChecksum;
+import io.millrace.replication.state.mode.WriteMode;
+import io.millrace.replication.state.mode.WriteState;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import java.nio.ByteBuffer;
@@ -18,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Version 2: {@code 'P' handle u32} → topic 16 B, number i32, epoch base i32, first offset, log start, log end, last
  * stable offset, records, bytes i64, leader epoch i32, maximum timestamp, checksum, checksum from i64. Version 1 has no
  * checksum; when such a row is written again, its checksum begins at the log end. Version 3 adds the three offsets of
- * {@link MarkerBounds}, i64 each. Only a partition that has had a marker uses it.
+ * {@link MarkerBounds}, i64 each. Only a partition that has had a marker uses it. Version 4
+ * (formats 3) also adds the {@link WriteState}: mode u8, version and promotion offset i64. Only a partition that has been
+ * read-only or a mirror uses it.
  *
  * <p>Lookup, version 1: {@code 'I' topic 16 B, number i32} → handle u32.
  */
@@ -30,6 +34,8 @@ public final class PartitionRow {
     private static final int SIZE = SIZE_1 + 2 * 8;
     private static final byte VERSION_WITH_MARKERS = 3;
     private static final int SIZE_WITH_MARKERS = SIZE + 3 * 8;
+    private static final byte VERSION_WITH_MODE = 4;
+    private static final int SIZE_WITH_MODE = SIZE_WITH_MARKERS + 1 + 2 * 8;
 
     private PartitionRow() {}
 
@@ -101,9 +107,9 @@ public final class PartitionRow {
 
     public static byte[] encode(Partition partition) {
         MarkerBounds markers = partition.markers();
-        boolean hasMarkers = markers.end() > 0;
-        ByteBuffer out =
-                hasMarkers ? RowBytes.value(VERSION_WITH_MARKERS, SIZE_WITH_MARKERS) : RowBytes.value(VERSION, SIZE);
+        WriteState write = partition.write();
+        byte version = !write.isInitial() ? VERSION_WITH_MODE : markers.end() > 0 ? VERSION_WITH_MARKERS : VERSION;
+        ByteBuffer out = RowBytes.value(version, size(version));
         RowBytes.put(out, partition.id().topic());
         out.putInt(partition.id().number())
                 .putInt(partition.epochBase())
@@ -117,17 +123,29 @@ public final class PartitionRow {
                 .putLong(partition.maxTimestamp())
                 .putLong(partition.checksum())
                 .putLong(partition.checksumFrom());
-        if (hasMarkers) {
+        if (version >= VERSION_WITH_MARKERS) {
             out.putLong(markers.runStart()).putLong(markers.end()).putLong(markers.abortedEnd());
+        }
+        if (version >= VERSION_WITH_MODE) {
+            out.put((byte) write.mode().number()).putLong(write.version()).putLong(write.promotionOffset());
         }
         return RowBytes.bytes(out);
     }
 
+    private static int size(byte version) {
+        return switch (version) {
+            case VERSION_WITH_MODE -> SIZE_WITH_MODE;
+            case VERSION_WITH_MARKERS -> SIZE_WITH_MARKERS;
+            case VERSION -> SIZE;
+            default -> SIZE_1;
+        };
+    }
+
     public static Partition decode(int handle, byte[] value) {
-        ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_MARKERS, "partitions", value);
+        ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_MODE, "partitions", value);
         boolean hasChecksum = value[0] >= VERSION;
-        boolean hasMarkers = value[0] == VERSION_WITH_MARKERS;
-        if (in.remaining() != (hasMarkers ? SIZE_WITH_MARKERS : hasChecksum ? SIZE : SIZE_1)) {
+        boolean hasMarkers = value[0] >= VERSION_WITH_MARKERS;
+        if (in.remaining() != size(value[0])) {
             throw RowBytes.corrupt("partitions");
         }
         UUID topic = RowBytes.uuid(in);
@@ -153,7 +171,16 @@ public final class PartitionRow {
                 in.getLong(),
                 hasChecksum ? in.getLong() : RollingChecksum.START,
                 hasChecksum ? in.getLong() : logEnd,
-                hasMarkers ? new MarkerBounds(in.getLong(), in.getLong(), in.getLong()) : MarkerBounds.NONE);
+                hasMarkers ? new MarkerBounds(in.getLong(), in.getLong(), in.getLong()) : MarkerBounds.NONE,
+                value[0] >= VERSION_WITH_MODE ? writeState(in) : WriteState.INITIAL);
+    }
+
+    private static WriteState writeState(ByteBuffer in) {
+        WriteMode mode = WriteMode.of(in.get());
+        if (mode == null) {
+            throw RowBytes.corrupt("partitions");
+        }
+        return new WriteState(mode, in.getLong(), in.getLong());
     }
 
     public static byte[] key(int handle) {

@@ -14,6 +14,8 @@ import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.mirror.WriteRefusals;
+import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.reassignment.Fences;
 import io.millrace.replication.state.transaction.Participation;
 import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
@@ -52,6 +54,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A transactional batch must pass the fence of its producer ({@link Participation#accepts}). That refusal is
  * retriable, because the batch may have been tagged with an outdated transaction number.
+ *
+ * <p>The write mode of a partition decides whether clients or a link may append. The caller assigns nothing while a
+ * change of mode is in flight, so the applied mode is the one under which a batch will be applied.
  */
 public final class Sequencer {
     /**
@@ -97,6 +102,10 @@ public final class Sequencer {
         public Rejected(ErrorCode code, String reason) {
             this(code, reason, null, true);
         }
+
+        private static Rejected of(CommandResult.Refused why) {
+            return new Rejected(why.code(), why.reason());
+        }
     }
 
     private record ProducerKey(int partition, long producerId) {}
@@ -123,8 +132,12 @@ public final class Sequencer {
         BatchHeader batch = wanted.header();
         Partition applied = dropped.containsKey(id.topic()) ? null : appliedState.partition(id);
         if (applied == null) {
-            CommandResult.Refused why = absent(id);
-            return new Rejected(why.code(), why.reason());
+            return Rejected.of(absent(id));
+        }
+        Partition inFlight = partitions.get(applied.handle());
+        Partition partition = inFlight == null ? applied : inFlight;
+        if (wanted.isMirrored()) {
+            return assignMirrored(wanted, partition, inFlight == null);
         }
         TransactionTag transaction = wanted.transaction();
         if (batch.isControl() || batch.isTransactional() != (transaction != null)) {
@@ -135,14 +148,15 @@ public final class Sequencer {
         if (applied.epochBase() + term > Integer.MAX_VALUE) {
             return new Rejected(ErrorCode.INTERNAL, "the partition has run out of leader epochs");
         }
-        Partition inFlight = partitions.get(applied.handle());
-        Partition partition = inFlight == null ? applied : inFlight;
         if (batch.lastOffsetDelta() > Long.MAX_VALUE - 1 - partition.logEnd()) {
             return new Rejected(ErrorCode.INVALID_BATCH, "the partition has run out of offsets");
         }
         AppendPart part = AppendPart.of(batch, partition.handle(), partition.logEnd(), partition.leaderEpochIn(term));
         Known producer = part.isIdempotent() ? known(part) : null;
         Assignment refused = producer == null ? null : judge(part, partition, producer, wanted.anyFirstSequence());
+        if (partition.write().mode() != WriteMode.WRITABLE && !(refused instanceof Duplicate)) {
+            return Rejected.of(WriteRefusals.forClient(partition.write()));
+        }
         if (refused == null) {
             refused = compareEnd(wanted.expectedEnd(), partition, inFlight == null);
         }
@@ -161,6 +175,37 @@ public final class Sequencer {
         Partition after = partition.after(part);
         partitions.put(partition.handle(), after, entry);
         return new Assigned(part, !after.hasOpenRecords());
+    }
+
+    /** Accepts a batch at the offset of its source. An epoch below that of the previous batch is raised to it. */
+    private Assignment assignMirrored(NewBatch wanted, Partition partition, boolean isApplied) {
+        if (!partition.write().acceptsLink(wanted.mirrorVersion())) {
+            return Rejected.of(WriteRefusals.OUTDATED_LINK);
+        }
+        Rejected mismatch = compareEnd(wanted.expectedEnd(), partition, isApplied);
+        if (mismatch != null) {
+            return mismatch;
+        }
+        BatchHeader batch = wanted.header();
+        if (batch.baseOffset() < partition.logEnd()
+                || batch.lastOffsetDelta() > Long.MAX_VALUE - 1 - batch.baseOffset()) {
+            return new Rejected(
+                    ErrorCode.INVALID_BATCH,
+                    "a batch with base offset " + batch.baseOffset() + " cannot follow the log end offset "
+                            + partition.logEnd(),
+                    null,
+                    isApplied);
+        }
+        int epoch = Math.max(batch.partitionLeaderEpoch(), Math.max(0, partition.leaderEpoch()));
+        if (epoch >= partition.epochBase()) {
+            return new Rejected(
+                    ErrorCode.TOPIC_NOT_READY,
+                    "the batch has leader epoch " + epoch + ", and must wait until the mirror's epoch base "
+                            + partition.epochBase() + " has been raised above it");
+        }
+        AppendPart part = AppendPart.ofMirrored(batch, partition.handle(), epoch);
+        partitions.put(partition.handle(), partition.after(part), entry);
+        return new Assigned(part, true);
     }
 
     private CommandResult.Refused absent(PartitionId id) {

@@ -3,6 +3,7 @@ package io.millrace.replication.state.snapshot;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.Subscription;
+import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.queue.QueueSnapshotRows;
 import io.millrace.replication.state.row.RowBytes;
 import java.util.stream.Stream;
@@ -42,7 +43,16 @@ public final class EntryValidation {
                 && partition.getLogStart() <= partition.getLogEnd()
                 && partition.getLastStableOffset() >= 0
                 && partition.getLastStableOffset() <= partition.getLogEnd()
-                && partition.getLeaderEpoch() >= -1;
+                && partition.getLeaderEpoch() >= -1
+                && (!partition.hasWriteState() || hasValidWriteState(partition));
+    }
+
+    /** A mirror cannot append the marker of an open transaction. */
+    private static boolean hasValidWriteState(SnapshotEntry.Partition partition) {
+        WriteMode mode = WriteMode.of(partition.getWriteState().getMode());
+        return mode != null
+                && partition.getWriteState().getVersion() > 0
+                && (mode != WriteMode.MIRROR || partition.getLastStableOffset() == partition.getLogEnd());
     }
 
     private static boolean isValid(SnapshotEntry.Block block) {

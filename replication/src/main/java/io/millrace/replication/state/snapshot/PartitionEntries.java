@@ -5,6 +5,9 @@ import io.millrace.replication.state.Cleaning;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Position;
+import io.millrace.replication.state.mirror.MirrorProgress;
+import io.millrace.replication.state.mirror.MirrorRow;
+import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.queue.QueueSnapshotRows;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.CleaningRow;
@@ -23,20 +26,35 @@ import java.util.function.Consumer;
 final class PartitionEntries {
     private PartitionEntries() {}
 
-    static SnapshotEntry first(Partition partition) {
-        return SnapshotEntry.newBuilder()
-                .setPartition(SnapshotEntry.Partition.newBuilder()
-                        .setTopicId(EntryIds.bytes(partition.id().topic()))
-                        .setNumber(partition.id().number())
-                        .setLogStart(partition.logStart())
-                        .setLogEnd(partition.logEnd())
-                        .setLastStableOffset(partition.lastStableOffset())
-                        .setLeaderEpoch(partition.leaderEpoch())
-                        .setMaxTimestamp(partition.maxTimestamp())
-                        .setMarkersStart(partition.markers().runStart())
-                        .setMarkersEnd(partition.markers().end())
-                        .setAbortedEnd(partition.markers().abortedEnd()))
-                .build();
+    static SnapshotEntry first(Rows rows, Partition partition) {
+        SnapshotEntry.Partition.Builder entry = SnapshotEntry.Partition.newBuilder()
+                .setTopicId(EntryIds.bytes(partition.id().topic()))
+                .setNumber(partition.id().number())
+                .setLogStart(partition.logStart())
+                .setLogEnd(partition.logEnd())
+                .setLastStableOffset(partition.lastStableOffset())
+                .setLeaderEpoch(partition.leaderEpoch())
+                .setMaxTimestamp(partition.maxTimestamp())
+                .setMarkersStart(partition.markers().runStart())
+                .setMarkersEnd(partition.markers().end())
+                .setAbortedEnd(partition.markers().abortedEnd());
+        if (!partition.write().isInitial()) {
+            entry.setWriteState(writeState(rows, partition));
+        }
+        return SnapshotEntry.newBuilder().setPartition(entry).build();
+    }
+
+    /** Of a link's progress, a restore needs only what shows that a tombstone may be missing. */
+    private static SnapshotEntry.WriteState.Builder writeState(Rows rows, Partition partition) {
+        WriteState write = partition.write();
+        MirrorProgress progress =
+                write.isMirror() ? MirrorRow.get(rows, partition.handle()).progress() : MirrorProgress.NONE;
+        return SnapshotEntry.WriteState.newBuilder()
+                .setMode(write.mode().number())
+                .setVersion(write.version())
+                .setPromotionOffset(write.promotionOffset())
+                .setCaughtUpMillis(progress.caughtUpMillis())
+                .setNeedsSweep(progress.needsSweep());
     }
 
     static void rest(Rows rows, Partition partition, List<SnapshotEntry.Block> blocks, Consumer<SnapshotEntry> out) {

@@ -10,6 +10,10 @@ import io.millrace.replication.state.Position;
 import io.millrace.replication.state.RollingChecksum;
 import io.millrace.replication.state.ShardCommand.RestoreRows;
 import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.mirror.MirrorProgress;
+import io.millrace.replication.state.mirror.MirrorRow;
+import io.millrace.replication.state.mode.WriteMode;
+import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.queue.QueueSnapshotRows;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.BlockRows;
@@ -24,6 +28,7 @@ import io.millrace.replication.state.transaction.Participation;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
@@ -60,6 +65,10 @@ final class PartitionRestore {
             partition = withoutBlocks(part, ShardRow.takeHandle(rows));
             PartitionRow.create(rows, partition);
             RestoringRow.put(rows, partition.handle(), timeMicros);
+            if (partition.write().isMirror()) {
+                MirrorRow.putProgress(
+                        rows, partition.handle(), progress(part.getPartition().getWriteState()));
+            }
         }
         OptionalLong created = partition == null ? OptionalLong.empty() : RestoringRow.get(rows, partition.handle());
         if (partition == null || created.isEmpty()) {
@@ -96,7 +105,17 @@ final class PartitionRestore {
                 entry.getMaxTimestamp(),
                 RollingChecksum.START,
                 entry.getLogEnd(),
-                new Partition.MarkerBounds(entry.getMarkersStart(), entry.getMarkersEnd(), entry.getAbortedEnd()));
+                new Partition.MarkerBounds(entry.getMarkersStart(), entry.getMarkersEnd(), entry.getAbortedEnd()),
+                entry.hasWriteState() ? writeState(entry.getWriteState()) : WriteState.INITIAL);
+    }
+
+    private static WriteState writeState(SnapshotEntry.WriteState entry) {
+        return new WriteState(
+                Objects.requireNonNull(WriteMode.of(entry.getMode())), entry.getVersion(), entry.getPromotionOffset());
+    }
+
+    private static MirrorProgress progress(SnapshotEntry.WriteState entry) {
+        return new MirrorProgress(-1, 0, entry.getCaughtUpMillis(), 0, entry.getNeedsSweep(), "", "");
     }
 
     private void write(SnapshotEntry entry) {

@@ -111,7 +111,7 @@ public record ShardExport(Rows view, Map<Integer, List<ExtentRow>> uploaded) {
         visitor.accept(new Section(shard.build()));
         for (Partition partition : partitions(view)) {
             visitor.accept(new Section(
-                    PartitionEntries.first(partition),
+                    PartitionEntries.first(view, partition),
                     out -> PartitionEntries.rest(view, partition, blocks(partition), out)));
         }
         for (Group group : groups()) {

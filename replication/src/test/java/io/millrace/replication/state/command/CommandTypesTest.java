@@ -39,6 +39,14 @@ import io.millrace.replication.state.ShardCommand.TakeSums;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.UnknownEntryException;
+import io.millrace.replication.state.mirror.MirrorCommand;
+import io.millrace.replication.state.mirror.MirrorCommand.Copied;
+import io.millrace.replication.state.mirror.MirrorCommand.MirrorPositions;
+import io.millrace.replication.state.mirror.MirrorCommand.PutMirrorProgress;
+import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
+import io.millrace.replication.state.mirror.MirrorCommand.WriteModeSet;
+import io.millrace.replication.state.mirror.MirrorProgress;
+import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.queue.PendingAcks;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
@@ -63,7 +71,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -132,7 +142,32 @@ class CommandTypesTest {
                     new ShardCommand.RestoreRows(RestoreRowsCommand.newBuilder()
                             .addParts(RestoreRowsCommand.Part.newBuilder().setEpochBase(7))
                             .build()),
-                    new ShardCommand.RowsRestored()));
+                    new ShardCommand.RowsRestored()),
+            example(
+                    new SetWriteMode(TOPIC, new TreeMap<>(Map.of(5, 6)), WriteMode.MIRROR, 7, true),
+                    new WriteModeSet()),
+            example(
+                    new MirrorPositions(ID, 2, List.of(new StoredPosition(PARTITION, 3, -1, "m"))),
+                    new Copied(List.of(PARTITION))),
+            example(
+                    new PutMirrorProgress(List.of(
+                            new PutMirrorProgress.Entry(PARTITION, 2, new MirrorProgress(0, 3, 4, 6, true, "p", "f")))),
+                    new Copied(List.of())),
+            onQueue(
+                    new QueueChange.Import(
+                            9,
+                            List.of(new QueueRecord(
+                                    2,
+                                    QueueRecord.State.DEAD,
+                                    3,
+                                    4,
+                                    0,
+                                    QueueChange.Kind.REJECT,
+                                    "r",
+                                    new RecordFacts(-2L, 6, 7),
+                                    8)),
+                            77),
+                    new QueueResult.Imported(9)));
 
     private record Example<R extends CommandResult>(ShardCommand<R> command, R result) {
         void check(String line) throws IOException {
@@ -172,6 +207,7 @@ class CommandTypesTest {
                         ShardCommand.class,
                         ReassignmentCommand.class,
                         TieringCommand.class,
+                        MirrorCommand.class,
                         TransactionCommand.class,
                         TransactionCommand.OnId.class)
                 .<Class<?>>flatMap(type -> Stream.of(type.getPermittedSubclasses()))

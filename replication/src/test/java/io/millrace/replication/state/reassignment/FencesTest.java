@@ -3,6 +3,7 @@ package io.millrace.replication.state.reassignment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.mirror.MirrorCommand;
 import io.millrace.replication.state.tier.TieringCommand;
 import io.millrace.replication.state.transaction.TransactionCommand;
 import java.util.stream.Stream;
@@ -16,7 +17,8 @@ class FencesTest {
                                 ShardCommand.class,
                                 TransactionCommand.class,
                                 ReassignmentCommand.class,
-                                TieringCommand.class)
+                                TieringCommand.class,
+                                MirrorCommand.class)
                         .flatMap(FencesTest::commands)
                         .distinct()
                         .toList());

@@ -23,6 +23,7 @@ import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.RestoreRows;
 import io.millrace.replication.state.Subscription;
 import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.queue.Due;
 import io.millrace.replication.state.queue.ParkedKey;
 import io.millrace.replication.state.queue.PendingAcks;
@@ -356,7 +357,8 @@ class ShardExportTest {
                 5_000,
                 1,
                 0,
-                new Partition.MarkerBounds(abortedEnd - 1, abortedEnd, abortedEnd));
+                new Partition.MarkerBounds(abortedEnd - 1, abortedEnd, abortedEnd),
+                WriteState.INITIAL);
     }
 
     private static PartitionId partition(int number) {

@@ -1,0 +1,58 @@
+package io.millrace.replication.state.mirror;
+
+import io.millrace.internal.v1.MirrorRow.Progress;
+
+/**
+ * What a link last stored about the copy of a partition. Times are milliseconds since the epoch; 0: never.
+ *
+ * @param sourceEnd the source's log end at {@code sourceEndMillis}; -1: it has not reported one yet
+ * @param caughtUpMillis when the partition last had all records of its source
+ * @param lostOffsets how many offsets the source deleted before they were copied
+ * @param needsSweep the copy may have missed a tombstone
+ * @param problem why the copy is interrupted; empty: it is not
+ * @param failure why the copy has stopped permanently; empty: it has not
+ */
+public record MirrorProgress(
+        long sourceEnd,
+        long sourceEndMillis,
+        long caughtUpMillis,
+        long lostOffsets,
+        boolean needsSweep,
+        String problem,
+        String failure) {
+    /** Longer texts are truncated. */
+    public static final int MAX_TEXT_CHARS = 1_000;
+
+    public static final MirrorProgress NONE = new MirrorProgress(-1, 0, 0, 0, false, "", "");
+
+    public MirrorProgress {
+        problem = truncated(problem);
+        failure = truncated(failure);
+    }
+
+    private static String truncated(String text) {
+        return text.length() <= MAX_TEXT_CHARS ? text : text.substring(0, MAX_TEXT_CHARS);
+    }
+
+    public static MirrorProgress of(Progress in) {
+        return new MirrorProgress(
+                in.hasSourceEnd() ? in.getSourceEnd() : -1,
+                in.getSourceEndMillis(),
+                in.getCaughtUpMillis(),
+                in.getLostOffsets(),
+                in.getNeedsSweep(),
+                in.getProblem(),
+                in.getFailure());
+    }
+
+    public Progress toMessage() {
+        Progress.Builder out = Progress.newBuilder()
+                .setSourceEndMillis(sourceEndMillis)
+                .setCaughtUpMillis(caughtUpMillis)
+                .setLostOffsets(lostOffsets)
+                .setNeedsSweep(needsSweep)
+                .setProblem(problem)
+                .setFailure(failure);
+        return (sourceEnd < 0 ? out : out.setSourceEnd(sourceEnd)).build();
+    }
+}

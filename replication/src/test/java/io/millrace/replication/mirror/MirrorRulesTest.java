@@ -1,0 +1,51 @@
+package io.millrace.replication.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.testing.FullStage;
+import io.millrace.testing.Mutant;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Shows that the model detects faults: without any one of these rules, a seed fails in the expected way. */
+@FullStage
+class MirrorRulesTest {
+    private static final int MAX_SEEDS = 500;
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {
+                "no batch follows a change of mode | APPLY | write/EntryAssembler | modeEntry = sequencer.entry(); | ;",
+                "no marker follows a change of base | APPLY | write/EntryAssembler | command.command() instanceof WriteMarkers; | false;",
+                "version of the link | COPY | state/mode/WriteState | version == linkVersion | true",
+                "expected end | COPY | state/sequence/Sequencer | mismatch != null | false",
+                "epoch below the base | APPLY | state/sequence/Sequencer | epoch >= partition.epochBase() | false",
+                "an extent has one epoch | READ | state/apply/AppendApplier | leaderEpoch == part.leaderEpoch() | true",
+                "no producer state | PRODUCER | state/AppendPart | baseSequence >= 0 && !mirrored | baseSequence >= 0",
+                "no open transaction | PRODUCER | state/command/WriteModeCommands | partition.hasOpenRecords() | false",
+                "version of the mode | VERSION | state/command/WriteModeCommands | partition.write().version() <= command.version() | true",
+                "fence of trims | TRIM | state/command/PartitionCommands | !write.acceptsLink(command.mirrorVersion()) | false",
+                "fence of positions | POSITION | state/command/MirrorCommands | partition.write().isMirror() | true",
+                "term of the controller | TERM | state/command/MirrorCommands | term >= row.term() | true",
+                "local commits stay | COMMIT | state/command/MirrorCommands | known != null && isLocal(known) | false",
+                "fence of imports | QUEUE | state/command/WorkQueueCommands | partition.write().isMirror() | true"
+            })
+    void aSeedFailsWithout(
+            String rule, String violation, String type, String text, String replacement, @TempDir Path directory)
+            throws Exception {
+        String file = "src/main/java/io/millrace/replication/" + type + ".java";
+        try (Mutant mutant = Mutant.compile(List.of(new Mutant.Edit(file, text, replacement)), directory)) {
+            long seed = 0;
+            while (!mutant.failure(MirrorModel.class, seed).startsWith(violation)) {
+                assertThat(++seed).as("seeds that pass without the rule").isLessThan(MAX_SEEDS);
+            }
+            System.out.println("mirror: without the rule '" + rule + "', seed " + seed + " fails");
+            assertThat(MirrorModel.failure(seed)).isEmpty();
+        }
+    }
+}
