@@ -72,7 +72,8 @@ final class SimulatedCluster {
                 NamespaceSet.ONLY_DEFAULT,
                 Layout.INITIAL,
                 QuotaSet.EMPTY,
-                BackupState.NONE);
+                BackupState.NONE,
+                ClusterImage.EMPTY.links());
     }
 
     ClusterImage image() {

@@ -372,7 +372,8 @@ final class FetchSessionTest {
                 NamespaceSet.ONLY_DEFAULT,
                 Layout.INITIAL,
                 QuotaSet.EMPTY,
-                BackupState.NONE);
+                BackupState.NONE,
+                ClusterImage.EMPTY.links());
     }
 
     private static long deadline() {

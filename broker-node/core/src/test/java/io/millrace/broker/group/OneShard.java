@@ -142,7 +142,8 @@ final class OneShard implements AutoCloseable {
                 formed.namespaces(),
                 formed.layout(),
                 QuotaSet.EMPTY,
-                BackupState.NONE);
+                BackupState.NONE,
+                ClusterImage.EMPTY.links());
     }
 
     @Override

@@ -70,6 +70,7 @@ class BrokerSurveyTest {
                 empty.namespaces(),
                 empty.layout(),
                 QuotaSet.EMPTY,
-                BackupState.NONE);
+                BackupState.NONE,
+                ClusterImage.EMPTY.links());
     }
 }

@@ -185,7 +185,8 @@ final class QueueRig implements AutoCloseable {
                 NamespaceSet.ONLY_DEFAULT,
                 Layout.INITIAL,
                 QuotaSet.EMPTY,
-                BackupState.NONE);
+                BackupState.NONE,
+                ClusterImage.EMPTY.links());
     }
 
     private long nanos() {

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * The checked settings of one broker: every value of this type can be used. {@link Settings} has the meaning, range and
  * default of each setting. {@link ConfigLoader} creates a value from the file, the environment and the command line.
  *
+ * @param mirrorSources the directory with the files of the sources of links; null: there is none
  * @param shown all settings as operators see them, without secrets
  */
 public record BrokerConfig(
@@ -26,6 +27,7 @@ public record BrokerConfig(
         Copies copies,
         Storage storage,
         BackupConfig backup,
+        @Nullable Path mirrorSources,
         Limits limits,
         Defaults defaults,
         Kafka kafka,

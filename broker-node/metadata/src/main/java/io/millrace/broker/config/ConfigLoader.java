@@ -190,6 +190,7 @@ public final class ConfigLoader {
                         value(Settings.SCRUB_RATE),
                         value(Settings.SCRUB_INTERVAL)),
                 new BackupConfig(objectStore(), value(Settings.BACKUP_INTERVAL), value(Settings.BACKUP_RETENTION)),
+                value(Settings.MIRROR_SOURCES).isEmpty() ? null : absolute(value(Settings.MIRROR_SOURCES)),
                 new BrokerConfig.Limits(
                         Math.toIntExact(value(Settings.MAX_BATCH_BYTES)),
                         Math.toIntExact(valueOrComputed(Settings.AMQP_MAX_MESSAGE_BYTES, automaticAmqpBodyBytes())),

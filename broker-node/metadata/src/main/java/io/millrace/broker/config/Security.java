@@ -40,6 +40,7 @@ public enum Security {
                 config.copies(),
                 config.storage(),
                 config.backup(),
+                config.mirrorSources(),
                 config.limits(),
                 config.defaults(),
                 config.kafka(),

@@ -514,6 +514,11 @@ public final class Settings {
             Duration.ofDays(3_650),
             "7d",
             "How far back a restore can go. Deleted records stay in the object store for this time.");
+    public static final Setting<String> MIRROR_SOURCES = Setting.text(
+            "mirror.sources",
+            "",
+            "Directory with a Kafka client properties file, NAME.properties, for each cluster that links may copy from."
+                    + " All brokers need the same files. Empty means that no link can be created.");
     public static final Setting<Duration> STOP_GRACE = Setting.duration(
             "stop.grace",
             Duration.ZERO,
@@ -555,6 +560,7 @@ public final class Settings {
             OBJECT_STORE_AUTHENTICATION,
             BACKUP_INTERVAL,
             BACKUP_RETENTION,
+            MIRROR_SOURCES,
             MAX_BATCH_BYTES,
             MAX_RESPONSE_BYTES,
             BYTES_IN_FLIGHT,

@@ -35,6 +35,7 @@ final class ConfigLoaderTest {
                         new BrokerConfig.Copies(200_000, 2L << 30, 64L << 20, Duration.ofMinutes(5), 80),
                         new BrokerConfig.Storage(2, 256L << 20, 1L << 30, 32L << 20, 8L << 20, Duration.ofDays(1)),
                         new BackupConfig(null, Duration.ofMinutes(1), Duration.ofDays(7)),
+                        null,
                         new BrokerConfig.Limits(
                                 16 << 20,
                                 64 << 20,

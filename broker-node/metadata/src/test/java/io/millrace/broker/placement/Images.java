@@ -45,7 +45,8 @@ final class Images {
                 NamespaceSet.ONLY_DEFAULT,
                 Layout.INITIAL,
                 QuotaSet.EMPTY,
-                BackupState.NONE);
+                BackupState.NONE,
+                ClusterImage.EMPTY.links());
     }
 
     static ClusterImage placed(ClusterImage image, Map<Integer, List<Integer>> changed) {

@@ -73,6 +73,7 @@ final class RestoreRun {
         boolean isWholeCluster = !translation.restore().hasTopic();
         if (isWholeCluster) {
             entries.addNamespaces(translation.namespaces());
+            point.image().links().values().forEach(entries::addLink);
         }
         entries.addTopics(translation.topics().stream()
                 .map(topic -> translation.restored(topic, inventory.epochBase(topic)))

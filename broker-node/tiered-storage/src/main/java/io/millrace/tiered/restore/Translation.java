@@ -104,7 +104,8 @@ record Translation(ClusterImage source, RestoreRow restore) {
         return topic.copiedAs(id(topic.id()), name(topic))
                 .withPartitions(partitions)
                 .withQueues(queues(topic))
-                .withAffinity(affinity);
+                .withAffinity(affinity)
+                .withMode(restore.hasTopic() ? topic.mode().withoutLink() : topic.mode());
     }
 
     private Affinity affinity(Topic topic) {

@@ -5,6 +5,7 @@ import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.layout.Layout;
+import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.quota.QuotaRules;
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param formats that brokers may write: see {@link Formats}
  * @param access empty until the cluster has formats 2
  * @param namespaces only the default one, without stored exchanges, until the cluster has formats 2
+ * @param links by name
  */
 public record ClusterImage(
         @Nullable UUID clusterId,
@@ -48,7 +50,8 @@ public record ClusterImage(
         NamespaceSet namespaces,
         Layout layout,
         QuotaSet quotas,
-        BackupState backups) {
+        BackupState backups,
+        SortedMap<String, LinkEntry> links) {
     public static final int SLOTS = Slots.COUNT;
 
     public static final ClusterImage EMPTY = new ClusterImage(
@@ -64,7 +67,8 @@ public record ClusterImage(
             NamespaceSet.ONLY_DEFAULT,
             Layout.INITIAL,
             QuotaSet.EMPTY,
-            BackupState.NONE);
+            BackupState.NONE,
+            new TreeMap<>());
 
     /** The outcome of a change. */
     public sealed interface Outcome {
@@ -260,11 +264,25 @@ public record ClusterImage(
 
     /** Assigns a block of producer ids. */
     public Outcome takeProducerIds(int count) {
-        if (count < 1 || nextProducerId > Long.MAX_VALUE - count) {
+        long first = Math.max(nextProducerId, producerIdFloor());
+        if (count < 1 || first > Long.MAX_VALUE - count) {
             return Outcome.refused(
                     ErrorCode.INVALID_REQUEST, "producer-ids", "Cannot allocate " + count + " producer ids.");
         }
-        return new Outcome.Changed(next().nextProducerId(nextProducerId + count).build(), nextProducerId);
+        return new Outcome.Changed(next().nextProducerId(first + count).build(), first);
+    }
+
+    /**
+     * Returns the lowest id that a new producer may get. Producers of other clusters keep their ids when they switch to
+     * this one, and their batches would pass as duplicates if an id were shared. So from formats 3 on, the random cluster
+     * id selects one of 2^18 ranges of 2^34 ids. All are below 2^53, which JavaScript's numbers hold. After a restore, the
+     * ids of the backup's cluster are excluded too. The rule is part of the storage format.
+     */
+    public long producerIdFloor() {
+        long range = clusterId == null || formats < Formats.THIRD
+                ? 0
+                : 1 + (clusterId.getLeastSignificantBits() & ((1 << 18) - 1));
+        return Math.max(range << 34, backups.restore().getProducerIdFloor());
     }
 
     /** Returns the topics of a namespace, in the order of their names. */
@@ -323,6 +341,7 @@ public record ClusterImage(
         private Layout layout = ClusterImage.this.layout;
         private QuotaSet quotas = ClusterImage.this.quotas;
         private BackupState backups = ClusterImage.this.backups;
+        private SortedMap<String, LinkEntry> links = ClusterImage.this.links;
 
         Builder clusterId(UUID value) {
             clusterId = value;
@@ -389,6 +408,11 @@ public record ClusterImage(
             return this;
         }
 
+        public Builder links(SortedMap<String, LinkEntry> value) {
+            links = value;
+            return this;
+        }
+
         public ClusterImage build() {
             return new ClusterImage(
                     clusterId,
@@ -403,7 +427,8 @@ public record ClusterImage(
                     namespaces,
                     layout,
                     quotas,
-                    backups);
+                    backups,
+                    links);
         }
     }
 }

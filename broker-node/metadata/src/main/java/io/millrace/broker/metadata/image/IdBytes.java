@@ -3,6 +3,7 @@ package io.millrace.broker.metadata.image;
 import com.google.protobuf.ByteString;
 import io.millrace.common.Faults;
 import java.nio.ByteBuffer;
+import java.util.Base64;
 import java.util.UUID;
 
 /** Converts ids to and from the form in messages: 16 bytes, the most significant first. */
@@ -20,6 +21,11 @@ public final class IdBytes {
                 .putLong(id.getMostSignificantBits())
                 .putLong(id.getLeastSignificantBits())
                 .array();
+    }
+
+    /** Returns the 22 characters by which Kafka's clients know an id. */
+    public static String text(UUID id) {
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(array(id));
     }
 
     /** @throws IllegalArgumentException where there are not {@link #LENGTH} bytes */

@@ -3,8 +3,11 @@ package io.millrace.broker.metadata.image;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /** A range {@code [low, high)} of the key coordinate, the bit-reversed positive murmur2 of a key: 0..2^31. Pure. */
@@ -28,6 +31,14 @@ public record KeyRange(long low, long high) {
     public static List<KeyRange> divide(int count) {
         return IntStream.range(0, count)
                 .mapToObj(number -> share(number, count))
+                .toList();
+    }
+
+    /** Returns ranges that begin at these coordinates. Each ends where another one begins, or at {@link #END}. */
+    public static List<KeyRange> startingAt(List<Long> lows) {
+        NavigableSet<Long> sorted = new TreeSet<>(lows);
+        return lows.stream()
+                .map(low -> new KeyRange(low, Objects.requireNonNullElse(sorted.higher(low), END)))
                 .toList();
     }
 

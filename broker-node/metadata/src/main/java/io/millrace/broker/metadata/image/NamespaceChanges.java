@@ -55,6 +55,12 @@ public final class NamespaceChanges {
                     namespace,
                     "The namespace has " + topics + " topic(s). Delete them first.");
         }
+        if (image.links().values().stream().anyMatch(link -> link.namespace().equals(namespace))) {
+            return refused(
+                    ErrorCode.NAMESPACE_NOT_EMPTY,
+                    namespace,
+                    "A link copies into the namespace. Delete the link first.");
+        }
         long users = image.access().users().values().stream()
                 .filter(user -> user.namespace().equals(namespace))
                 .count();

@@ -3,6 +3,8 @@ package io.millrace.broker.metadata.image;
 import com.google.common.collect.ImmutableList;
 import io.millrace.broker.metadata.layout.Affinity;
 import io.millrace.broker.metadata.layout.Balance;
+import io.millrace.broker.metadata.link.Mirror;
+import io.millrace.broker.metadata.link.TopicMode;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.replication.state.PartitionId;
@@ -41,7 +43,8 @@ public record Topic(
         Map<String, String> foreignConfig,
         List<String> features,
         Map<String, QueueEntry> queues,
-        Affinity affinity) {
+        Affinity affinity,
+        TopicMode mode) {
 
     /** A flag of a topic. Its stored name is part of the storage format. */
     enum Feature {
@@ -71,7 +74,7 @@ public record Topic(
         queues = Map.copyOf(queues);
     }
 
-    /** Creates a topic that is not tied to any shard. */
+    /** Creates a writable topic that is not tied to any shard. */
     public Topic(
             UUID id,
             Namespace namespace,
@@ -96,7 +99,8 @@ public record Topic(
                 foreignConfig,
                 features,
                 queues,
-                Affinity.NONE);
+                Affinity.NONE,
+                TopicMode.WRITABLE);
     }
 
     /** CREATING → LIVE → DELETING → gone; a creation that fails goes CREATING → DELETING. */
@@ -121,6 +125,11 @@ public record Topic(
         /** Returns the shard that appends go to. */
         public int shard() {
             return chain.get(chain.size() - 1).shard();
+        }
+
+        /** Returns the epoch base in that shard. */
+        public int epochBase() {
+            return chain.get(chain.size() - 1).epochBase();
         }
     }
 
@@ -157,7 +166,8 @@ public record Topic(
                 foreign,
                 features,
                 queues,
-                affinity);
+                affinity,
+                mode);
     }
 
     public Topic withAffinity(Affinity next) {
@@ -173,7 +183,30 @@ public record Topic(
                 foreignConfig,
                 features,
                 queues,
+                next,
+                mode);
+    }
+
+    public Topic withMode(TopicMode next) {
+        return new Topic(
+                id,
+                namespace,
+                name,
+                state,
+                placement,
+                replication,
+                partitions,
+                config,
+                foreignConfig,
+                features,
+                queues,
+                affinity,
                 next);
+    }
+
+    /** Returns null if the topic has never been a mirror. */
+    public @Nullable Mirror mirror() {
+        return mode.mirror();
     }
 
     public Topic withPartitions(List<Partition> next) {
@@ -248,7 +281,8 @@ public record Topic(
                 foreignConfig,
                 nextFeatures,
                 nextQueues,
-                affinity);
+                affinity,
+                mode);
     }
 
     /** Returns the topic with more partitions, which shards have to create. */
@@ -280,7 +314,8 @@ public record Topic(
                 foreignConfig,
                 nextId.equals(id) ? features : featuresWith(Feature.FORMER_ID.stored + id),
                 queues,
-                affinity);
+                affinity,
+                mode);
     }
 
     /** Returns the ids that the topic had before restores. The indexes of packs may still have them. */
@@ -302,7 +337,8 @@ public record Topic(
 
     /** Returns the topic after a restore has written its partitions. */
     public Topic restored() {
-        return with(State.LIVE, partitions, featuresWithout(Feature.RESTORING), queues);
+        return with(State.LIVE, partitions, featuresWithout(Feature.RESTORING), queues)
+                .withMode(mode.restored());
     }
 
     private List<String> featuresWith(String added) {
@@ -326,14 +362,15 @@ public record Topic(
         return has(Feature.DECLARED) || !foreignConfig.isEmpty();
     }
 
-    /** Whether partitions of the topic may still have to be created or deleted in a shard. */
+    /** Whether partitions of the topic may still have to be created, changed or deleted in a shard. */
     public boolean isPending() {
-        return state != State.LIVE || isGrowing();
+        return state != State.LIVE || isGrowing() || mode.isPending();
     }
 
-    /** Returns the topic after its shards have created all partitions. */
+    /** Returns the topic after its shards have created all partitions, and applied its mode. */
     Topic ready() {
-        return with(State.LIVE, partitions, featuresWithout(Feature.GROWING), queues);
+        return with(State.LIVE, partitions, featuresWithout(Feature.GROWING), queues)
+                .withMode(mode.applied());
     }
 
     /** Whether the topic is usable although a shard may not have created all its partitions yet. */

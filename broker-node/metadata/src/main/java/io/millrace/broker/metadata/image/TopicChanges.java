@@ -4,6 +4,7 @@ import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.layout.Affinity;
 import io.millrace.broker.metadata.layout.Layout;
+import io.millrace.broker.metadata.link.TopicMode;
 import io.millrace.broker.metadata.quota.QuotaRules;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
@@ -15,6 +16,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
@@ -121,7 +123,8 @@ public final class TopicChanges {
                 wanted.foreignConfig(),
                 wanted.features(),
                 Map.of(),
-                affinity(image, beside, shape));
+                affinity(image, beside, shape),
+                TopicMode.WRITABLE);
         return beside == null
                 ? Outcome.changed(image.withTopic(as.apply(topic)))
                 : join(image, as.apply(topic), beside, shape.counterparts());
@@ -216,7 +219,7 @@ public final class TopicChanges {
         if (topic == null || topic.state() == Topic.State.DELETING) {
             return unknown(id);
         }
-        return topic.isRestoring() || (topic.state() == Topic.State.LIVE && !topic.isGrowing())
+        return topic.isRestoring() || !topic.isPending()
                 ? new Outcome.Unchanged()
                 : Outcome.changed(image.withTopic(topic.ready()));
     }
@@ -247,7 +250,16 @@ public final class TopicChanges {
         if (topic.state() != Topic.State.DELETING) {
             return Outcome.refused(ErrorCode.INVALID_REQUEST, topic.resource(), "The topic is not being deleted.");
         }
-        ClusterImage next = image.next().topics(image.topics().without(id)).build();
+        // The epochs of a mirror continue those of its source. A later topic with its name must not have lower ones.
+        Layout layout = topic.mirror() == null
+                ? image.layout()
+                : image.layout()
+                        .withEpochFloor(topic.partitions().stream()
+                                .mapToInt(Topic.Partition::epochBase)
+                                .max()
+                                .orElse(0));
+        ClusterImage next =
+                image.next().topics(image.topics().without(id)).layout(layout).build();
         for (String queue : topic.queues().keySet()) {
             next = ExchangeChanges.withoutQueue(next, topic.namespace().qualify(queue));
         }
@@ -274,7 +286,23 @@ public final class TopicChanges {
         Topic next = topic.withConfig(
                 changed(topic.config(), change.set(), change.reset()),
                 changed(topic.foreignConfig(), change.foreign(), change.foreignReset()));
+        for (TopicSetting setting : TopicSetting.values()) {
+            if (topic.mode().isMirrored()
+                    && setting.isMirrored()
+                    && !Objects.equals(
+                            topic.config().get(setting.key()), next.config().get(setting.key()))) {
+                return followsSource(topic, "the setting " + setting.key());
+            }
+        }
         return next.equals(topic) ? new Outcome.Unchanged() : Outcome.changed(image.withTopic(next));
+    }
+
+    private static Outcome followsSource(Topic topic, String what) {
+        return Outcome.refused(
+                ErrorCode.READ_ONLY_TOPIC,
+                topic.resource(),
+                "The topic is a mirror, and takes " + what
+                        + " from its source. Make the change there, or promote the topic first.");
     }
 
     private static Map<String, String> changed(Map<String, String> before, Map<String, String> set, Set<String> reset) {
@@ -295,6 +323,13 @@ public final class TopicChanges {
         if (topic == null || topic.state() == Topic.State.DELETING) {
             return unknown(id);
         }
+        return topic.mode().isMirrored()
+                ? followsSource(topic, "its partitions")
+                : grow(image, topic, count, epochBases);
+    }
+
+    /** As {@link #addPartitions}, also for a mirror. */
+    public static Outcome grow(ClusterImage image, Topic topic, int count, Map<Integer, Integer> epochBases) {
         int before = topic.partitions().size();
         if (count == before && topic.isGrowing()) {
             return new Outcome.Unchanged(); // a retry
@@ -348,16 +383,16 @@ public final class TopicChanges {
     }
 
     /**
-     * As {@link #ready(ClusterImage, UUID)}, but without an effect if partitions were added since the confirmed ones.
+     * As {@link #ready(ClusterImage, UUID)}, but without an effect if partitions were added since the confirmed ones, or the mode has changed.
      *
      * @param created the number of partitions that the shards have created; 0: all
      */
-    public static Outcome ready(ClusterImage image, UUID id, int created) {
+    public static Outcome ready(ClusterImage image, UUID id, int created, long modeVersion) {
         Topic topic = image.topic(id);
         boolean isOutdated = topic != null
                 && topic.state() == Topic.State.LIVE
-                && created > 0
-                && created < topic.partitions().size();
+                && ((created > 0 && created < topic.partitions().size())
+                        || modeVersion != topic.mode().version());
         return isOutdated ? new Outcome.Unchanged() : ready(image, id);
     }
 

@@ -172,6 +172,11 @@ public enum TopicSetting {
         return kafkaName;
     }
 
+    /** Whether a mirror takes the value from its source. Each cluster decides for itself what it backs up and offloads. */
+    public boolean isMirrored() {
+        return this != BACKUP && this != LOCAL_RETENTION_BYTES && this != LOCAL_RETENTION_MILLIS;
+    }
+
     /** Returns the format version that a cluster needs to store this setting. */
     public int formats() {
         return this == BACKUP || this == LOCAL_RETENTION_BYTES || this == LOCAL_RETENTION_MILLIS

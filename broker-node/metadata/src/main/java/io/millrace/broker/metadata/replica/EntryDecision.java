@@ -14,6 +14,7 @@ import io.millrace.broker.metadata.image.NamespaceChanges;
 import io.millrace.broker.metadata.image.QueueChanges;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.quota.QuotaCodec;
 import io.millrace.broker.metadata.scale.BalanceChanges;
 import io.millrace.broker.metadata.scale.Colocation;
@@ -157,7 +158,8 @@ final class EntryDecision {
                 TopicChanges.ready(
                         image,
                         IdBytes.id(entry.getTopicReady().getTopicId()),
-                        entry.getTopicReady().getPartitions());
+                        entry.getTopicReady().getPartitions(),
+                        entry.getTopicReady().getModeVersion());
             case DELETE_TOPIC ->
                 TopicChanges.delete(image, IdBytes.id(entry.getDeleteTopic().getTopicId()));
             case TOPIC_GONE ->
@@ -262,6 +264,7 @@ final class EntryDecision {
                 image.changeQuotas(QuotaCodec.changes(entry.getChangeQuotas().getChangesList()));
             case BACKUP -> changeBackups(image, entry.getBackup());
             case RESTORE -> RestoreEntries.decide(image, entry.getRestore());
+            case MIRROR -> MirrorCommands.decide(image, entry.getMirror());
             case LIST -> throw new IllegalArgumentException("command lists cannot be nested");
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };

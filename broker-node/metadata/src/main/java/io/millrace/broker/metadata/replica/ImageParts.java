@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.mirror.MirrorCodec;
 import io.millrace.broker.metadata.quota.QuotaCodec;
 import io.millrace.internal.v1.AccessRows;
 import io.millrace.internal.v1.BrokerRow;
@@ -187,6 +188,7 @@ public final class ImageParts {
                         .with(QuotaCodec.changes(parts.stream()
                                 .flatMap(part -> part.getQuotasList().stream())
                                 .toList())),
-                BackupCodec.state(cluster.getBackups()));
+                BackupCodec.state(cluster.getBackups()),
+                MirrorCodec.links(cluster.getLinksList()));
     }
 }

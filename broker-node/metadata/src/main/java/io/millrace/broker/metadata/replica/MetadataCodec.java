@@ -17,6 +17,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.layout.Affinity;
 import io.millrace.broker.metadata.layout.Layout;
+import io.millrace.broker.metadata.mirror.MirrorCodec;
 import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.BrokerRow;
 import io.millrace.internal.v1.BrokerState;
@@ -57,6 +58,7 @@ public final class MetadataCodec {
         if (!image.backups().equals(BackupState.NONE)) {
             row.setBackups(BackupCodec.row(image.backups()));
         }
+        image.links().values().forEach(link -> row.addLinks(MirrorCodec.row(link)));
         UUID cluster = image.clusterId();
         if (cluster != null) {
             row.setClusterId(IdBytes.of(cluster));
@@ -185,6 +187,9 @@ public final class MetadataCodec {
         if (!topic.affinity().equals(Affinity.UNKNOWN)) {
             row.setAffinity(LayoutCodec.row(topic.affinity()));
         }
+        if (topic.mode().version() > 0) {
+            row.setMode(MirrorCodec.row(topic.mode()));
+        }
         for (Topic.Partition partition : topic.partitions()) {
             PartitionRow.Builder partitionRow = PartitionRow.newBuilder()
                     .setKeyLow(partition.keys().low())
@@ -227,7 +232,8 @@ public final class MetadataCodec {
                 row.getQueuesList().stream()
                         .map(QueueCodec::queue)
                         .collect(Collectors.toMap(QueueEntry::name, queue -> queue)),
-                LayoutCodec.affinity(row.getAffinity()));
+                LayoutCodec.affinity(row.getAffinity()),
+                MirrorCodec.mode(row.getMode()));
     }
 
     public static CreateTopicIntent intent(NewTopic topic) {

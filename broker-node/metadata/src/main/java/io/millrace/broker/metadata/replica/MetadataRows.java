@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.mirror.MirrorCodec;
 import io.millrace.broker.metadata.quota.QuotaCodec;
 import io.millrace.internal.v1.BrokerRow;
 import io.millrace.internal.v1.ClusterRow;
@@ -84,7 +85,8 @@ public final class MetadataRows {
                     ExchangeStore.read(rows),
                     LayoutCodec.layout(row.getLayout(), reassignments),
                     QuotaCodec.read(values(rows, QuotaCodec.ROW)),
-                    BackupCodec.state(row.getBackups()));
+                    BackupCodec.state(row.getBackups()),
+                    MirrorCodec.links(row.getLinksList()));
         } catch (InvalidProtocolBufferException e) {
             throw MetadataCodec.damaged("a row", e);
         }

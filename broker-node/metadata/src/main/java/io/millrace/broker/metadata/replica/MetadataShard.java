@@ -14,6 +14,7 @@ import io.millrace.error.FaultException;
 import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.ChangeMetadataRequest;
 import io.millrace.internal.v1.MetadataEntry;
+import io.millrace.internal.v1.MirrorCommand;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.TakeProducerIds;
 import java.time.Duration;
@@ -150,6 +151,12 @@ public final class MetadataShard {
     public BackupState changeBackups(BackupCommand.Builder command) {
         Formats.require(Formats.THIRD, image(), "A backup");
         return change(MetadataEntry.newBuilder().setBackup(command)).backups();
+    }
+
+    /** Makes a change of {@link MirrorCommands}, and returns an image that contains it. */
+    public ClusterImage changeMirrors(MirrorCommand command) {
+        Formats.require(Formats.THIRD, image(), "Mirroring");
+        return change(MetadataEntry.newBuilder().setMirror(command));
     }
 
     /** Assigns a block of {@code count} producer ids; returns the first. */

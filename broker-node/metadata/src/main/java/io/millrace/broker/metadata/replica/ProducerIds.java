@@ -26,8 +26,7 @@ public final class ProducerIds {
     /** Returns a new id. Faults as {@link MetadataShard}. */
     public long next(Caller caller) {
         synchronized (lock) {
-            // After a restore, the ids below the floor may belong to the producers of the source.
-            if (next == end || next < metadata.image().backups().restore().getProducerIdFloor()) {
+            if (next == end || next < metadata.image().producerIdFloor()) {
                 next = metadata.takeProducerIds(BLOCK);
                 end = next + BLOCK;
             }

@@ -10,6 +10,9 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.mirror.MirrorChanges;
+import io.millrace.broker.metadata.mirror.MirrorCodec;
 import io.millrace.broker.metadata.restore.RestoreChanges;
 import io.millrace.common.RowGroups;
 import io.millrace.error.ErrorCode;
@@ -20,9 +23,6 @@ import io.millrace.internal.v1.RestoreRow;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.Objects;
-import java.util.TreeSet;
 import java.util.UUID;
 
 /**
@@ -54,6 +54,10 @@ public record RestoreEntries(MetadataShard metadata, ByteString id) {
         RowGroups.of(topics.stream().map(RestoreEntries::encode).toList(), COMMAND_BYTES)
                 .forEach(some -> change(RestoreCommand.newBuilder()
                         .setTopics(RestoreCommand.Topics.newBuilder().addAllTopics(some))));
+    }
+
+    public void addLink(LinkEntry link) {
+        change(RestoreCommand.newBuilder().setLink(MirrorCodec.row(link)));
     }
 
     public void addAccess(AccessImage access) {
@@ -108,6 +112,7 @@ public record RestoreEntries(MetadataShard metadata, ByteString id) {
                                 .map(RestoreEntries::decode)
                                 .toList());
             case ACCESS -> RestoreChanges.addAccess(image, AccessCodec.image(command.getAccess()));
+            case LINK -> MirrorChanges.restoreLink(image, MirrorCodec.link(command.getLink()));
             case PROGRESS ->
                 RestoreChanges.report(
                         image,
@@ -131,13 +136,10 @@ public record RestoreEntries(MetadataShard metadata, ByteString id) {
     }
 
     private static Topic decode(RestoreCommand.Topic in) {
-        NavigableSet<Long> lows = new TreeSet<>(in.getKeyLowsList());
         List<Topic.Partition> partitions = new ArrayList<>();
-        for (long low : in.getKeyLowsList()) {
+        for (KeyRange keys : KeyRange.startingAt(in.getKeyLowsList())) {
             partitions.add(new Topic.Partition(
-                    new KeyRange(low, Objects.requireNonNullElse(lows.higher(low), KeyRange.END)),
-                    List.of(),
-                    List.of(new Topic.Link(in.getShards(partitions.size()), 0, in.getEpochBase()))));
+                    keys, List.of(), List.of(new Topic.Link(in.getShards(partitions.size()), 0, in.getEpochBase()))));
         }
         return MetadataCodec.topic(in.getRow()).withPartitions(partitions);
     }

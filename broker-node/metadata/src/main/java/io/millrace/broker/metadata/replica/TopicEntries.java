@@ -15,6 +15,7 @@ import io.millrace.internal.v1.AlterTopic;
 import io.millrace.internal.v1.CommandList;
 import io.millrace.internal.v1.DeleteTopicIntent;
 import io.millrace.internal.v1.MetadataEntry;
+import io.millrace.internal.v1.MirrorCommand;
 import io.millrace.internal.v1.PutQueue;
 import io.millrace.internal.v1.RemoveQueue;
 import io.millrace.internal.v1.TopicGone;
@@ -55,7 +56,7 @@ public record TopicEntries(MetadataShard metadata) {
         return change(topics, topic -> MetadataEntry.newBuilder().setCreateTopic(MetadataCodec.intent(topic)));
     }
 
-    /** Confirms that the shards have created the partitions. */
+    /** Confirms that the shards have created the partitions, and applied the modes. */
     public List<ItemResult<Topic>> ready(List<Topic> topics) {
         boolean hasCount = metadata.image().formats() >= Formats.THIRD;
         return change(
@@ -63,7 +64,8 @@ public record TopicEntries(MetadataShard metadata) {
                 topic -> MetadataEntry.newBuilder()
                         .setTopicReady(TopicReady.newBuilder()
                                 .setTopicId(IdBytes.of(topic.id()))
-                                .setPartitions(hasCount ? topic.partitions().size() : 0)));
+                                .setPartitions(hasCount ? topic.partitions().size() : 0)
+                                .setModeVersion(topic.mode().version())));
     }
 
     public List<ItemResult<Topic>> delete(List<Topic> topics) {
@@ -103,6 +105,11 @@ public record TopicEntries(MetadataShard metadata) {
                                 .setTopicId(IdBytes.of(growth.topic().id()))
                                 .setCount(growth.count())
                                 .putAllEpochBases(growth.epochBases())));
+    }
+
+    /** Makes changes of {@link MirrorCommands}. Needs formats 3. */
+    public List<ItemResult<MirrorCommand>> changeMirrors(List<MirrorCommand> commands) {
+        return change(commands, command -> MetadataEntry.newBuilder().setMirror(command));
     }
 
     /** Creates a queue on a topic, or advances its state. */

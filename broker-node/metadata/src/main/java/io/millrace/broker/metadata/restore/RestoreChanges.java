@@ -128,7 +128,8 @@ public final class RestoreChanges {
                 created -> created.restoring()
                         .withPartitions(placed(wanted, created))
                         .withQueues(queues)
-                        .withAffinity(wanted.affinity()));
+                        .withAffinity(wanted.affinity())
+                        .withMode(wanted.mode()));
         if (!(outcome instanceof Outcome.Changed changed)) {
             return outcome;
         }

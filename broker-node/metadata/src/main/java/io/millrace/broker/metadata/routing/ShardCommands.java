@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.routing;
 
+import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.PeerHandlers;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -142,10 +143,11 @@ public final class ShardCommands {
                 : here(route.shard(), command, resource, deadlineNanos);
     }
 
-    /** Whether a command applies to whichever partitions its shard has, without naming them. */
+    /** Whether a command applies to whichever partitions its shard has, and would miss one that has moved. */
     private static boolean coversShard(ShardCommand<?> command) {
         return command instanceof ShardCommand.DropPartitions
                 || command instanceof ShardCommand.DropGroup
+                || command instanceof SetWriteMode
                 || (command instanceof ShardCommand.OnQueue queue && queue.number() == ShardCommand.OnQueue.ALL);
     }
 

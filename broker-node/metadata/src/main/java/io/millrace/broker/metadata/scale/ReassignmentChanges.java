@@ -116,7 +116,7 @@ public final class ReassignmentChanges {
             if (request.reason() != Reassignment.Reason.MANUAL && topic.balance() != Balance.ON) {
                 return Optional.of("Topic " + topic.name() + " is excluded from balancing.");
             }
-            if (epochBase(topic.partitions().get(id.number())) + EPOCH_GAP > MAX_EPOCH_BASE) {
+            if (topic.partitions().get(id.number()).epochBase() + EPOCH_GAP > MAX_EPOCH_BASE) {
                 return Optional.of("Partition " + id.number() + " of topic " + topic.name()
                         + " has used up its leader epochs, and cannot move again.");
             }
@@ -157,7 +157,7 @@ public final class ReassignmentChanges {
             List<Topic.Partition> partitions = new ArrayList<>(topic.partitions());
             for (PartitionId partition : moved.getValue()) {
                 Topic.Partition before = partitions.get(partition.number());
-                int base = Math.toIntExact(epochBase(before) + sourceTerm + EPOCH_GAP);
+                int base = Math.toIntExact(before.epochBase() + sourceTerm + EPOCH_GAP);
                 highestBase = Math.max(highestBase, base);
                 partitions.set(
                         partition.number(),
@@ -201,10 +201,6 @@ public final class ReassignmentChanges {
                 known.confirmed().isEmpty()
                         ? image.layout().with(known.confirmedBy(Set.of(shard)))
                         : image.layout().without(id));
-    }
-
-    private static int epochBase(Topic.Partition partition) {
-        return partition.chain().get(partition.chain().size() - 1).epochBase();
     }
 
     private static Map<UUID, List<PartitionId>> byTopic(List<PartitionId> partitions) {

@@ -35,7 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates and deletes partitions until the data shards match the metadata. For each {@linkplain Topic#isPending pending}
+ * Creates and deletes partitions, and sets their write modes, until the data shards match the metadata. For each {@linkplain Topic#isPending pending}
  * topic it runs an idempotent step in each of the topic's shards, and then confirms the change in the metadata.
  *
  * <p>The leader of the shard of partition 0 reconciles a topic, and the other brokers stand by. That leader may run an
@@ -116,7 +116,7 @@ public final class PartitionReconciler implements Coordinator {
     }
 
     /** Blocks until the pending changes of the topics are confirmed. Returns them as given. */
-    List<ItemResult<Topic>> await(List<Topic> topics, long deadlineNanos) {
+    public List<ItemResult<Topic>> await(List<Topic> topics, long deadlineNanos) {
         return await(topics, false, deadlineNanos);
     }
 
@@ -210,10 +210,11 @@ public final class PartitionReconciler implements Coordinator {
         }
     }
 
-    /** Starts again if the topic needs other partitions, or some have moved. The results of the old task are then ignored. */
+    /** Starts again if the topic needs other partitions or another mode, or some have moved. The results of the old task are then ignored. */
     private void update(Task task, Topic topic) {
         if (partitionsWanted(topic) == partitionsWanted(task.topic)
-                && topic.partitions().equals(task.topic.partitions())) {
+                && topic.partitions().equals(task.topic.partitions())
+                && topic.mode().version() == task.topic.mode().version()) {
             task.topic = topic;
             return;
         }

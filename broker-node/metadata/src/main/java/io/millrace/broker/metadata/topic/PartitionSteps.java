@@ -1,5 +1,11 @@
 package io.millrace.broker.metadata.topic;
 
+import com.google.common.collect.Maps;
+import java.util.stream.IntStream;
+import java.util.TreeMap;
+import io.millrace.broker.metadata.link.TopicMode;
+import io.millrace.replication.state.mode.WriteMode;
+import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import com.google.common.collect.Lists;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -98,7 +104,7 @@ record PartitionSteps(
         return results.iterator();
     }
 
-    /** Returns the commands that create the partitions of topics in a shard, and then attach their queues. */
+    /** Returns the commands that create the partitions of topics in a shard, and then set their modes and attach their queues. */
     private static List<ShardCommand<?>> creation(int shard, List<Topic> topics) {
         List<NewPartition> partitions = new ArrayList<>();
         for (Topic topic : topics) {
@@ -106,7 +112,7 @@ record PartitionSteps(
                 for (Topic.Link link : topic.partitions().get(number).chain()) {
                     if (link.shard() == shard) {
                         partitions.add(new NewPartition(
-                                new PartitionId(topic.id(), number), link.epochBase(), link.firstOffset()));
+                                new PartitionId(topic.id(), number), link.epochBase(), link.firstOffset(), writeMode(topic.mode()), topic.mode().version()));
                     }
                 }
             }
@@ -115,6 +121,9 @@ record PartitionSteps(
         Lists.partition(partitions, PARTITIONS_PER_COMMAND)
                 .forEach(some -> all.add(new ShardCommand.CreatePartitions(some)));
         for (Topic topic : topics) {
+            if (topic.mode().version() > 0) {
+                all.addAll(modeChange(shard, topic));
+            }
             for (QueueEntry queue : topic.queues().values()) {
                 // A new partition may have records already. Queues in other states are attached by their own requests.
                 if (queue.state() == QueueEntry.State.LIVE) {
@@ -123,5 +132,24 @@ record PartitionSteps(
             }
         }
         return all;
+    }
+
+    private static List<SetWriteMode> modeChange(int shard, Topic topic) {
+        List<Integer> numbers = IntStream.range(0, topic.partitions().size())
+                .filter(number -> topic.partitions().get(number).shard() == shard)
+                .boxed()
+                .toList();
+        TopicMode mode = topic.mode();
+        return Lists.partition(numbers, PARTITIONS_PER_COMMAND).stream()
+                .map(some -> new TreeMap<>(Maps.toMap(some, number -> topic.partitions().get(number).epochBase())))
+                .map(bases -> new SetWriteMode(topic.id(), bases, writeMode(mode), mode.version(), mode.isFailover()))
+                .toList();
+    }
+
+    private static WriteMode writeMode(TopicMode mode) {
+        if (mode.readOnly()) {
+            return WriteMode.READ_ONLY;
+        }
+        return mode.isMirrored() ? WriteMode.MIRROR : WriteMode.WRITABLE;
     }
 }

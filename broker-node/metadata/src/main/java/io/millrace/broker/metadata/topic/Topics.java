@@ -16,6 +16,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.image.TopicSetting;
+import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.TopicEntries.Alteration;
 import io.millrace.broker.metadata.replica.TopicEntries.Growth;
@@ -193,7 +194,8 @@ public record Topics(
         return topic;
     }
 
-    private Map<Integer, Integer> epochBases() {
+    /** Returns the epoch bases of new partitions, by shard; missing: 0. */
+    public Map<Integer, Integer> epochBases() {
         return EpochBases.of(metadata.image(), shard -> partitions.leader(shard).term());
     }
 
@@ -253,7 +255,7 @@ public record Topics(
      * Returns a fault if a topic may not have {@code count} partitions, or the cluster not {@code more} than the
      * {@code existing} ones.
      */
-    private @Nullable Fault tooMany(String resource, int count, int more, long existing) {
+    public @Nullable Fault tooMany(String resource, int count, int more, long existing) {
         if (count < 1 || count > limits.maxPartitions()) {
             return Fault.of(
                     ErrorCode.INVALID_REQUEST,
@@ -274,7 +276,7 @@ public record Topics(
                         new Fault.LimitHit("limits.partitions", limits.allPartitions(), all));
     }
 
-    private UUID newId() {
+    public UUID newId() {
         UUID id;
         do {
             id = new UUID(random.nextLong(), random.nextLong());
@@ -496,6 +498,19 @@ public record Topics(
                                         one -> current(one.topic())),
                                 begun -> reconciler.awaitAddedPartitions(begun, deadlineNanos)),
                         topic -> logged("Added partitions to", live(topic))));
+    }
+
+    /** Makes a topic read-only or writable. Returns the topic once all its shards have applied the change. */
+    public Topic setReadOnly(Caller caller, String name, boolean readOnly, long deadlineNanos) {
+        return change(caller, Operation.ALTER, name, "read-only=" + readOnly).get(() -> {
+            Topic topic = partitions.topic(caller, name);
+            partitions.requireFormats(Formats.THIRD, "A read-only topic");
+            var unused = metadata.changeMirrors(MirrorCommands.setReadOnly(topic, readOnly));
+            return live(reconciler
+                    .await(List.of(current(topic)), deadlineNanos)
+                    .get(0)
+                    .get());
+        });
     }
 
     private boolean hasGrown(Growth growth) {

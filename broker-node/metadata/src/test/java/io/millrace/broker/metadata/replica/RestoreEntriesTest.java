@@ -165,10 +165,37 @@ final class RestoreEntriesTest {
     @Test
     void aBrokerDropsTheProducerIdsThatItHadTaken() {
         ProducerIds ids = new ProducerIds(metadata);
+        long floor = ids.next(Caller.BROKER) + 5_000;
+
+        entries.begin(
+                RestoreRow.newBuilder()
+                        .setId(entries.id())
+                        .setProducerIdFloor(floor)
+                        .build(),
+                List.of());
+
+        assertThat(List.of(ids.next(Caller.BROKER), ids.next(Caller.BROKER))).containsExactly(floor, floor + 1);
+    }
+
+    @Test
+    void theThirdFormatMovesProducerIdsToTheRangeOfTheCluster() {
+        MetadataView old = new MetadataView(() -> {});
+        old.offer(changed(formed(2).raiseFormats(Formats.SECOND)));
+        ProducerIds ids = new ProducerIds(MetadataShard.inCluster(
+                old,
+                entry -> {
+                    Outcome.Changed taken = (Outcome.Changed) old.image()
+                            .takeProducerIds(entry.getTakeProducerIds().getCount());
+                    old.offer(taken.image());
+                    return new MetadataChange(taken.image().version(), taken.producerIds());
+                },
+                LeaderClient.standalone(System::nanoTime),
+                Duration.ofMinutes(1),
+                System::nanoTime));
         assertThat(ids.next(Caller.BROKER)).isZero();
 
-        begin(entries);
+        old.offer(changed(old.image().raiseFormats(Formats.THIRD)));
 
-        assertThat(List.of(ids.next(Caller.BROKER), ids.next(Caller.BROKER))).containsExactly(5_000L, 5_001L);
+        assertThat(List.of(ids.next(Caller.BROKER), ids.next(Caller.BROKER))).containsExactly(2L << 34, (2L << 34) + 1);
     }
 }
