@@ -40,6 +40,8 @@
   <logger name="org.apache.ratis" level="WARN"/>
   <!-- Nobody reads its beans, and where one cannot be registered nothing is lost but an ERROR with a stack trace. -->
   <logger name="org.apache.ratis.util.JmxRegister" level="OFF"/>
+  <!-- A link reports each problem with its source once. Kafka's client would log every attempt to connect. -->
+  <logger name="org.apache.kafka" level="OFF"/>
   <logger name="io.grpc" level="WARN"/>
   <logger name="io.netty" level="WARN"/>
   <!-- A client that dies with answers on the way is no news: a stack trace each at WARN. -->

@@ -271,7 +271,11 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule kafkaInTheListenerOnly = noClasses()
             .that()
-            .resideOutsideOfPackages("io.millrace.kafka.api..", "io.millrace.kafka.wire..", "io.millrace.kafka.batch..")
+            .resideOutsideOfPackages(
+                    "io.millrace.kafka.api..",
+                    "io.millrace.kafka.wire..",
+                    "io.millrace.kafka.batch..",
+                    "io.millrace.kafka.source..")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.apache.kafka..");

@@ -72,6 +72,24 @@ public record TopicSettings(TopicConfigs configs, int majority, boolean hasObjec
         return new TopicChanges.Settings(set, reset, foreign, foreignReset);
     }
 
+    /**
+     * Translates one setting of a topic in another cluster. Where records are stored is each cluster's own decision.
+     *
+     * @return its key and nearest value here; null: it has no effect here, or the value is unknown
+     */
+    public static Map.@Nullable Entry<String, String> copied(String name, String value, int maxBatchBytes) {
+        KnownSetting known = KnownSetting.ALL.get(name);
+        TopicSetting ours = known == null ? TopicSetting.of(name) : known.ours();
+        if (ours == null || ours == TopicSetting.BACKUP || (known == null && ours.kafkaName() != null)) {
+            return null;
+        }
+        try {
+            return Map.entry(ours.key(), known == null ? value : known.toOurs(known.checked(value), maxBatchBytes));
+        } catch (IllegalArgumentException e) {
+            return null;
+        }
+    }
+
     /** Returns all settings of a topic, by Kafka's names. Settings that only Millrace has keep their names. */
     public SortedMap<String, Shown> shown(Topic topic) {
         return shown(configs.of(topic), topic.config(), topic.foreignConfig());

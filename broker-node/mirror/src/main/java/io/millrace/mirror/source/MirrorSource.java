@@ -1,0 +1,55 @@
+package io.millrace.mirror.source;
+
+import io.millrace.internal.v1.PartitionDetails;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The cluster that a link copies from. It is only read. Thread safe; each call blocks for a limited time.
+ *
+ * <p>Faults: SOURCE_UNAVAILABLE and INVALID_CONFIG, with a message that names the cause and contains no credential. A
+ * topic, group or partition that fails alone is reported in the {@link Answers}.
+ */
+public interface MirrorSource extends AutoCloseable {
+    /** Returns the cluster's id, and all topics that the link's user may describe. */
+    SourceCluster cluster();
+
+    /** Returns the state of partitions at a Millrace source, by topic. Those of an unreachable broker are absent. */
+    Map<String, List<PartitionDetails>> partitionDetails(Collection<String> topics);
+
+    /** Returns the effective settings of topics. */
+    Answers<String, SourceSettings> settings(Collection<String> topics);
+
+    /** Returns the names of the consumer groups, without share groups. */
+    List<String> groups();
+
+    /**
+     * Returns the committed offsets of groups.
+     *
+     * @param requireStable whether a group fails if an open transaction is about to change its offsets
+     */
+    Answers<String, Map<SourcePartition, Committed>> offsets(Collection<String> groups, boolean requireStable);
+
+    /** Returns the topics that the live members of each group consume. */
+    Answers<String, Set<String>> assignedTopics(Collection<String> groups);
+
+    /** Returns the offsets of partitions. */
+    Answers<SourcePartition, Bounds> bounds(Collection<SourcePartition> partitions);
+
+    /** Returns the end of a leader epoch in each partition. */
+    Answers<SourcePartition, EpochEnd> epochEnds(Map<SourcePartition, Integer> epochs);
+
+    /** Returns a reader with its own connections, which the caller closes. Does not connect yet. */
+    SourceReader reader();
+
+    @Override
+    void close();
+
+    /** @param leaderEpoch -1: none */
+    record Committed(long offset, int leaderEpoch, String metadata) {}
+
+    /** @param logEnd the high watermark */
+    record Bounds(long logStart, long lastStableOffset, long logEnd) {}
+}

@@ -1,0 +1,103 @@
+package io.millrace.mirror.source;
+
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.internal.v1.PartitionDetails;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A source that is replaced when its properties change, for example after a new password. A reader keeps the properties
+ * that it was created with, so its owner replaces it after a failure. Thread safe.
+ */
+final class ReloadingSource implements MirrorSource {
+    private final String name;
+    private final Supplier<Map<String, String>> file;
+    private final Function<Map<String, String>, MirrorSource> connect;
+    private Map<String, String> properties = Map.of();
+    private @Nullable MirrorSource current;
+    private boolean isClosed;
+
+    ReloadingSource(
+            String name, Supplier<Map<String, String>> file, Function<Map<String, String>, MirrorSource> connect) {
+        this.name = name;
+        this.file = file;
+        this.connect = connect;
+    }
+
+    private synchronized MirrorSource current() {
+        if (isClosed) {
+            throw Faults.failed(ErrorCode.STOPPING, SourceFiles.resource(name), "The link is stopping.");
+        }
+        Map<String, String> read = file.get();
+        if (current == null || !read.equals(properties)) {
+            disconnect();
+            current = connect.apply(read);
+            properties = read;
+        }
+        return current;
+    }
+
+    private void disconnect() {
+        if (current != null) {
+            current.close();
+            current = null;
+        }
+    }
+
+    @Override
+    public SourceCluster cluster() {
+        return current().cluster();
+    }
+
+    @Override
+    public Answers<String, SourceSettings> settings(Collection<String> topics) {
+        return current().settings(topics);
+    }
+
+    @Override
+    public Map<String, List<PartitionDetails>> partitionDetails(Collection<String> topics) {
+        return current().partitionDetails(topics);
+    }
+
+    @Override
+    public List<String> groups() {
+        return current().groups();
+    }
+
+    @Override
+    public Answers<String, Map<SourcePartition, Committed>> offsets(Collection<String> groups, boolean requireStable) {
+        return current().offsets(groups, requireStable);
+    }
+
+    @Override
+    public Answers<String, Set<String>> assignedTopics(Collection<String> groups) {
+        return current().assignedTopics(groups);
+    }
+
+    @Override
+    public Answers<SourcePartition, Bounds> bounds(Collection<SourcePartition> partitions) {
+        return current().bounds(partitions);
+    }
+
+    @Override
+    public Answers<SourcePartition, EpochEnd> epochEnds(Map<SourcePartition, Integer> epochs) {
+        return current().epochEnds(epochs);
+    }
+
+    @Override
+    public SourceReader reader() {
+        return current().reader();
+    }
+
+    @Override
+    public synchronized void close() {
+        isClosed = true;
+        disconnect();
+    }
+}
