@@ -89,7 +89,13 @@ public final class Erasure {
      */
     public static Step step(
             StoredBatches stored, PartitionId partition, Target target, long from, long end, Pace pace) {
-        Swept swept = new Sweep(stored, partition, target.filter(), false, pace).run(from, end);
+        return step(stored, partition, target.filter(), from, end, pace);
+    }
+
+    /** The same for the records that a filter drops. It also sees records outside the range, in the same extents. */
+    public static Step step(
+            StoredBatches stored, PartitionId partition, RecordFilter filter, long from, long end, Pace pace) {
+        Swept swept = new Sweep(stored, partition, filter, false, pace).run(from, end);
         if (swept.damaged() > 0 || swept.undecoded() > 0) {
             throw Fault.of(
                             ErrorCode.CORRUPT,

@@ -23,14 +23,18 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.clean.Pace;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
  * Erases records in the shards that this broker leads, and reports the progress of its replicas. Thread safe; calls
  * block.
+ *
+ * @param erasing is called before the log end of an erasure is read
  */
-public record OwnErasures(OpenShards shards, Supplier<ClusterImage> image, LongSupplier nanos) {
+public record OwnErasures(
+        OpenShards shards, Supplier<ClusterImage> image, Consumer<PartitionId> erasing, LongSupplier nanos) {
     /** Maximum duration of one step, whose answer reports the progress. */
     private static final Duration STEP = Duration.ofSeconds(2);
 
@@ -59,6 +63,7 @@ public record OwnErasures(OpenShards shards, Supplier<ClusterImage> image, LongS
         long end = request.getEnd(); // -1: the log end
         Shard shard = shards.required(request.getShard());
         if (end < 0) {
+            erasing.accept(id);
             confirmLeadership(shard);
         }
         PartitionStatus status = shard.partition(id);

@@ -178,7 +178,7 @@ public record CoreParts(
                 nanos,
                 environment.random());
         ReplicaCheck replicaCheck = new ReplicaCheck(shards::required, nanos);
-        new OwnErasures(shards, view::image, nanos).register(role.leaders());
+        new OwnErasures(shards, view::image, localShards::erasing, nanos).register(role.leaders());
         Authentication authentication = Authentication.build(host, shared, passwords, timers);
         NamespaceAdmin namespaces = new NamespaceAdmin(shared, partitions);
         ProducerIds producerIds = new ProducerIds(shared);
