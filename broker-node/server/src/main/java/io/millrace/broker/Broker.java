@@ -14,6 +14,7 @@ import io.millrace.broker.start.ClusterRole;
 import io.millrace.broker.start.CoreParts;
 import io.millrace.broker.start.Host;
 import io.millrace.broker.start.Listeners;
+import io.millrace.broker.start.MirrorParts;
 import io.millrace.broker.start.OpenWarning;
 import io.millrace.broker.start.StorageMaintenance;
 import io.millrace.broker.start.TieringParts;
@@ -58,10 +59,12 @@ public final class Broker implements RunningBroker {
         BalanceParts balance = BalanceParts.start(host, role, core, active.health());
         TieringParts tiering = TieringParts.start(host, role, core);
         tieredStorage = tiering.storage();
-        listeners = Listeners.open(host, role, core, active, balance, tieredStorage);
+        MirrorParts mirrors = MirrorParts.start(host, role, core);
+        listeners = Listeners.open(host, role, core, active, balance, tieredStorage, mirrors.mirroring());
         active.register(listeners.entry(), refusal::complete);
         BackgroundWork.start(host, role.own(), core);
         tiering.whenRegistered().run();
+        mirrors.whenRegistered().run();
 
         listeners.grpc().started();
         active.serving();

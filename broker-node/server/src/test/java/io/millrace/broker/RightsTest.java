@@ -28,6 +28,7 @@ import io.millrace.v1.ErrorCode;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.InitTransactionsRequest;
+import io.millrace.v1.ListLinksRequest;
 import io.millrace.v1.ListQuotasRequest;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.MoveTopicRequest;
@@ -152,6 +153,14 @@ final class RightsTest {
         all.put("RestoreBackup", "{topic: 'NAME'}");
         all.put("CancelRestore", "{}");
         all.put("TestObjectStore", "{}");
+        all.put("CreateLink", "{name: 'NAME', source: 'NAME', topics: ['NAME'], dry_run: true}");
+        all.put("ListLinks", "{}");
+        all.put("DescribeLink", "{name: 'NAME'}");
+        all.put("AlterLink", "{name: 'NAME', paused: true}");
+        all.put("DeleteLink", "{name: 'NAME'}");
+        all.put("PromoteTopics", "{link: 'NAME', all: true}");
+        all.put("FailOverTopics", "{link: 'NAME', all: true}");
+        all.put("VerifyMirror", "{link: 'NAME', topic: 'NAME'}");
         all.put("CreateUser", "{name: 'NAME'}");
         all.put("AlterUser", "{name: 'NAME', administrator: true}");
         all.put("DeleteUser", "{name: 'NAME'}");
@@ -197,6 +206,7 @@ final class RightsTest {
                         MoveTopicRequest.getDescriptor(),
                         ListQuotasRequest.getDescriptor(),
                         DescribeBackupRequest.getDescriptor(),
+                        ListLinksRequest.getDescriptor(),
                         ClaimRequest.getDescriptor(),
                         CreateNamespaceRequest.getDescriptor(),
                         InitTransactionsRequest.getDescriptor(),

@@ -20,6 +20,7 @@ import io.millrace.broker.rpc.access.AccessService;
 import io.millrace.broker.rpc.admin.AdminService;
 import io.millrace.broker.rpc.admin.BackupService;
 import io.millrace.broker.rpc.admin.BalanceService;
+import io.millrace.broker.rpc.admin.MirrorService;
 import io.millrace.broker.rpc.admin.NamespaceService;
 import io.millrace.broker.rpc.admin.QuotaService;
 import io.millrace.broker.rpc.call.CallReset;
@@ -150,6 +151,7 @@ public final class GrpcServer {
                 .addService(new BalanceService(settings.balanceAdmin(), errors))
                 .addService(new QuotaService(core.quotas(), errors))
                 .addService(new BackupService(settings.tieredStorage(), errors, gate))
+                .addService(new MirrorService(settings.mirroring(), core.metadata()::image, errors))
                 .addService(positions)
                 .addService(groups)
                 .addService(new TransactionService(core, settings, transactions, errors, deadlines))

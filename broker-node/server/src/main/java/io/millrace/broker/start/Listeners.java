@@ -31,6 +31,7 @@ import io.millrace.broker.rpc.GrpcServer;
 import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.mirror.Mirroring;
 import io.millrace.tiered.TieredStorage;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -57,11 +58,12 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
             CoreParts built,
             ClusterRole.Active active,
             BalanceParts balance,
-            TieredStorage tiered) {
+            TieredStorage tiered,
+            Mirroring mirroring) {
         BrokerConfig.Listen listen = host.config().listen();
         Core core = built.core();
         History history = new History();
-        GrpcServer grpc = startGrpc(host, built, active, balance, tiered, history);
+        GrpcServer grpc = startGrpc(host, built, active, balance, tiered, mirroring, history);
         core.logins()
                 .writeLocal(
                         host.directory().root(),
@@ -123,6 +125,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
             ClusterRole.Active active,
             BalanceParts balance,
             TieredStorage tiered,
+            Mirroring mirroring,
             History history) {
         BrokerConfig config = host.config();
         BrokerConfig.Limits limits = config.limits();
@@ -154,6 +157,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                         balance.brokerChanges(),
                         balance.admin(),
                         tiered,
+                        mirroring,
                         history,
                         built.calls(),
                         built.readers(),

@@ -9,6 +9,7 @@ import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.History;
+import io.millrace.mirror.Mirroring;
 import io.millrace.tiered.TieredStorage;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -45,6 +46,7 @@ public record GrpcSettings(
         BrokerChanges brokerChanges,
         BalanceAdmin balanceAdmin,
         TieredStorage tieredStorage,
+        Mirroring mirroring,
         History history,
         Executor blocking,
         Executor readers,

@@ -1,0 +1,166 @@
+package io.millrace.mirror;
+
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.RetryPolicy;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.mirror.MirrorChanges;
+import io.millrace.broker.metadata.mirror.MirrorCommands;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Route;
+import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.name.Namespace;
+import io.millrace.common.Faults;
+import io.millrace.error.Fault;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.mirror.control.LinkReport;
+import io.millrace.mirror.control.LinkServices;
+import io.millrace.mirror.control.Promotion;
+import io.millrace.mirror.control.SourceProbe;
+import io.millrace.mirror.source.MirrorSource;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.v1.AlterLinkRequest;
+import io.millrace.v1.CreateLinkRequest;
+import io.millrace.v1.DescribeLinkRequest;
+import io.millrace.v1.LinkDescription;
+import io.millrace.v1.LinkInfo;
+import io.millrace.v1.PromoteTopicsRequest;
+import io.millrace.v1.PromoteTopicsResponse;
+import io.millrace.v1.VerifyMirrorRequest;
+import io.millrace.v1.VerifyMirrorResponse;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Links as front ends use them, on any broker. The front end checks the caller's rights. Thread safe; calls block, and fail
+ * with a {@link FaultException}.
+ */
+public record Mirroring(LinkServices services, SourceProbe probe) {
+    private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration VERIFY_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration PROMOTE_TIMEOUT = Duration.ofSeconds(60);
+
+    /** Creates a link, unless the request is a dry run. Returns the topics that it will mirror. */
+    public LinkDescription create(Namespace namespace, CreateLinkRequest request) {
+        services.topics().partitions().requireFormats(Formats.THIRD, "Mirroring");
+        LinkEntry wanted = new LinkEntry(
+                request.getName(),
+                request.getSource(),
+                "",
+                namespace,
+                request.getTopicsList(),
+                request.getGroupsList(),
+                request.getPrefix(),
+                false);
+        throwIf(MirrorChanges.creationFault(services.image(), wanted));
+        LinkEntry link = wanted.withSourceClusterId(probe.clusterId(wanted));
+        LinkDescription preview;
+        try (MirrorSource source = services.open(link.name(), link.source())) {
+            preview = LinkReport.preview(link, services.image(), source);
+        }
+        if (!request.getDryRun()) {
+            var unused = services.metadata().changeMirrors(MirrorCommands.putLink(link, null));
+        }
+        return preview;
+    }
+
+    public List<LinkInfo> list() {
+        return services.topics().partitions().currentImage("link").links().values().stream()
+                .map(LinkReport::info)
+                .toList();
+    }
+
+    public LinkDescription describe(DescribeLinkRequest request) {
+        var unused = services.link(request.getName());
+        return leaders()
+                .call(
+                        ShardEntry.METADATA_SHARD,
+                        policy(DESCRIBE_TIMEOUT),
+                        PeerServiceGrpc.getDescribeLinkMethod(),
+                        request);
+    }
+
+    /** Changes the fields that the request sets. */
+    public LinkInfo alter(AlterLinkRequest request) {
+        LinkEntry before = services.link(request.getName());
+        LinkEntry next = new LinkEntry(
+                before.name(),
+                request.hasSource() ? request.getSource() : before.source(),
+                before.sourceClusterId(),
+                before.namespace(),
+                request.hasTopics() ? request.getTopics().getPatternsList() : before.topics(),
+                request.hasGroups() ? request.getGroups().getPatternsList() : before.groups(),
+                before.prefix(),
+                request.hasPaused() ? request.getPaused() : before.paused());
+        throwIf(next.fault());
+        if (!next.source().equals(before.source())) {
+            requireSameCluster(next);
+        }
+        var unused = services.metadata().changeMirrors(MirrorCommands.putLink(next, before));
+        return LinkReport.info(next);
+    }
+
+    private void requireSameCluster(LinkEntry link) {
+        String found = probe.clusterId(link);
+        if (!found.equals(link.sourceClusterId())) {
+            throw Faults.invalid(
+                    link.resource(),
+                    "Source " + link.source() + " is cluster " + found + ", but the link copies from cluster "
+                            + link.sourceClusterId() + ". Create another link for that cluster.");
+        }
+    }
+
+    /** Deletes a link whose topics are all promoted. */
+    public void delete(String name) {
+        var unused = services.metadata()
+                .changeMirrors(MirrorCommands.removeLink(services.link(name).name()));
+    }
+
+    /** Makes one attempt to promote topics. */
+    public PromoteTopicsResponse promote(PromoteTopicsRequest request) {
+        var unused = services.link(request.getLink());
+        return leaders()
+                .call(
+                        ShardEntry.METADATA_SHARD,
+                        policy(PROMOTE_TIMEOUT),
+                        PeerServiceGrpc.getPromoteTopicsMethod(),
+                        request);
+    }
+
+    /** Makes topics writable without contacting the source. */
+    public PromoteTopicsResponse failOver(PromoteTopicsRequest request) {
+        return new Promotion(services, services.link(request.getLink()), request).failOver();
+    }
+
+    /** Compares a part of a partition with its source, at the partition's leader. */
+    public VerifyMirrorResponse verify(VerifyMirrorRequest request) {
+        PartitionId id = Partitions.idOf(services.topic(request.getLink(), request.getTopic()), request.getPartition());
+        Router router = services.commands().router();
+        long deadline = services.nanos().getAsLong() + VERIFY_TIMEOUT.toNanos();
+        return router.run(deadline, image -> {
+            Route route = new Route(Partitions.shardOf(image, id), image);
+            return leaders()
+                    .call(
+                            route.shard(),
+                            router.policy(route, deadline),
+                            PeerServiceGrpc.getVerifyMirrorMethod(),
+                            request);
+        });
+    }
+
+    private LeaderClient leaders() {
+        return services.commands().leaders();
+    }
+
+    private RetryPolicy policy(Duration timeout) {
+        return leaders().failover(services.nanos().getAsLong() + timeout.toNanos());
+    }
+
+    private static void throwIf(@Nullable Fault fault) {
+        if (fault != null) {
+            throw fault.asException();
+        }
+    }
+}

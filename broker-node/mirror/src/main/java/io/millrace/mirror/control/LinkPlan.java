@@ -1,0 +1,209 @@
+package io.millrace.mirror.control;
+
+import com.google.common.collect.Maps;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.KeyRange;
+import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicSetting;
+import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.link.Mirror;
+import io.millrace.broker.metadata.mirror.MirrorChanges;
+import io.millrace.broker.metadata.mirror.MirrorChanges.Shape;
+import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.name.TopicName;
+import io.millrace.error.Fault;
+import io.millrace.internal.v1.MirrorPartitionState;
+import io.millrace.internal.v1.TopicDetails;
+import io.millrace.mirror.source.SourceCluster;
+import io.millrace.mirror.source.SourcePartition;
+import io.millrace.mirror.source.SourceSettings;
+import io.millrace.mirror.source.SourceTopic;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/** Compares the topics of a link with those of its source, and decides what must change. Pure. */
+public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source) {
+    /** By which the epoch base of a mirror exceeds the leader epochs of its source. It is raised when half is used up. */
+    private static final int EPOCH_MARGIN = 1_000_000;
+
+    private static final int MAX_SOURCE_EPOCH = 2_000_000_000;
+
+    /** Returns the topics that the link mirrors or has mirrored. */
+    List<Topic> topics() {
+        return MirrorChanges.topicsOf(image, link.name());
+    }
+
+    /** Returns the source's matching topics that the link has not created. Mirrors are left out, so that no loop forms. */
+    List<SourceTopic> pending() {
+        return source.topics().values().stream()
+                .filter(topic -> link.matchesTopic(topic.name()) && topic.partitions() > 0)
+                .filter(topic -> !details(topic).getIsMirror() && !isCreated(topic))
+                .sorted(Comparator.comparing(SourceTopic::name))
+                .toList();
+    }
+
+    private boolean isCreated(SourceTopic wanted) {
+        Topic topic = image.topic(link.target(wanted.name()));
+        Mirror mirror = topic == null || topic.state() == Topic.State.DELETING ? null : topic.mirror();
+        return mirror != null && mirror.link().equals(link.name());
+    }
+
+    /** Returns why a pending topic cannot be created; empty: it can. */
+    String obstacle(SourceTopic wanted) {
+        QualifiedName name = link.target(wanted.name());
+        Fault invalid = TopicName.fault(name.name());
+        if (invalid != null) {
+            return invalid.message();
+        }
+        Topic existing = image.topic(name);
+        if (existing != null && existing.state() != Topic.State.DELETING) {
+            return "a topic with this name already exists here, and is left alone. Delete it, or use a link with a prefix";
+        }
+        return epochFailure(wanted);
+    }
+
+    Mirror.Origin origin(SourceTopic topic) {
+        return new Mirror.Origin(source.id(), topic.id(), topic.name());
+    }
+
+    /** Returns the topic that a mirror was copied from; null: the source does not show it. */
+    @Nullable
+    SourceTopic sourceOf(Topic topic) {
+        Mirror.Origin origin = origin(topic);
+        SourceTopic found = source.topics().get(origin.name());
+        return found != null && isSame(origin, found) ? found : null;
+    }
+
+    /** A source gets topic ids with its upgrade to Kafka 2.8. */
+    private static boolean isSame(Mirror.Origin origin, SourceTopic topic) {
+        return origin.topicId() == null
+                || topic.id() == null
+                || origin.topicId().equals(topic.id());
+    }
+
+    static Mirror.Origin origin(Topic topic) {
+        return Objects.requireNonNull(topic.mirror()).origin();
+    }
+
+    static SourcePartition sourcePartition(Topic topic, int number) {
+        return new SourcePartition(origin(topic).name(), number);
+    }
+
+    static List<SourcePartition> sourcePartitions(List<Topic> topics) {
+        return topics.stream()
+                .flatMap(topic -> IntStream.range(0, topic.partitions().size())
+                        .mapToObj(number -> sourcePartition(topic, number)))
+                .toList();
+    }
+
+    /**
+     * Returns why the copy of a mirror must stop; empty: it may continue; null: this is not known now.
+     *
+     * @param states of its partitions whose leaders have responded
+     */
+    @Nullable
+    String failure(Topic topic, Collection<MirrorPartitionState> states) {
+        Mirror.Origin origin = origin(topic);
+        SourceTopic found = source.topics().get(origin.name());
+        if (found == null && !source.problems().containsKey(origin.name())) {
+            return "the topic was deleted at the source, or the link's user may no longer describe it";
+        }
+        if (found != null
+                && (!isSame(origin, found)
+                        || found.partitions() < topic.partitions().size())) {
+            return "the topic was deleted and created again at the source. Fail over to keep the old records, or delete"
+                    + " the topic here to copy the new ones";
+        }
+        for (MirrorPartitionState state : states) {
+            if (!state.getFailure().isEmpty()) {
+                return "partition " + state.getPartition() + " " + state.getFailure();
+            }
+        }
+        // Without ids, a topic that was missing and is back may be another one.
+        boolean mayBeOther = origin.topicId() == null && !topic.mode().isMirroring();
+        return found == null || mayBeOther || states.size() < topic.partitions().size() ? null : epochFailure(found);
+    }
+
+    private static String epochFailure(SourceTopic topic) {
+        return epoch(topic) > MAX_SOURCE_EPOCH
+                ? "the source's leader epoch " + epoch(topic) + " leaves no room for higher ones"
+                : "";
+    }
+
+    private static int epoch(SourceTopic topic) {
+        return Math.max(
+                0,
+                topic.leaders().stream()
+                        .mapToInt(SourceTopic.Leader::epoch)
+                        .max()
+                        .orElse(0));
+    }
+
+    /** Returns the epoch base for a topic that begins to mirror this one. */
+    public static int epochBase(SourceTopic topic) {
+        return Math.min(MAX_SOURCE_EPOCH, epoch(topic)) + EPOCH_MARGIN;
+    }
+
+    static Placement placement(SourceTopic topic) {
+        return details(topic).getHasRanges() ? Placement.RANGES : Placement.MODULO;
+    }
+
+    /** @param minEpochBase that any new topic of this cluster needs */
+    static Shape initialShape(SourceTopic topic, SourceSettings settings, int minEpochBase) {
+        return new Shape(ranges(topic), copied(settings), Math.max(minEpochBase, epochBase(topic)));
+    }
+
+    /**
+     * Returns the shape that a mirror must get; null: it has it.
+     *
+     * @param settings null: they were not read
+     */
+    static @Nullable Shape nextShape(Topic topic, SourceTopic source, @Nullable SourceSettings settings) {
+        int base = topic.partitions().stream()
+                .mapToInt(Topic.Partition::epochBase)
+                .min()
+                .orElseThrow();
+        int nextBase = base - epoch(source) < EPOCH_MARGIN / 2 ? Math.max(base, epochBase(source)) : base;
+        Map<String, String> config = settings == null ? Map.of() : copied(settings);
+        boolean isEqual = nextBase == base
+                && source.partitions() <= topic.partitions().size()
+                && topic.config().entrySet().containsAll(config.entrySet());
+        return isEqual ? null : new Shape(ranges(source), config, nextBase);
+    }
+
+    private static Map<String, String> copied(SourceSettings settings) {
+        return Maps.filterKeys(settings.copied(), key -> {
+            TopicSetting setting = TopicSetting.of(key);
+            return setting != null && setting.isMirrored();
+        });
+    }
+
+    private static List<KeyRange> ranges(SourceTopic topic) {
+        List<Long> starts = details(topic).getRangeStartsList();
+        return starts.size() == topic.partitions() ? KeyRange.startingAt(starts) : KeyRange.divide(topic.partitions());
+    }
+
+    /**
+     * Whether records at the source beyond the promotion offsets are missing here. They are not after a failback: the
+     * source has then copied this topic, and continues it.
+     */
+    boolean watchesSource(Topic topic) {
+        SourceTopic found = sourceOf(topic);
+        if (found == null || details(found).getIsMirror()) {
+            return false;
+        }
+        return !topic.mode().readOnly() || !details(found).getOriginTopicId().equals(IdBytes.of(topic.id()));
+    }
+
+    /** Kafka has no details. */
+    static TopicDetails details(SourceTopic topic) {
+        return Objects.requireNonNullElse(topic.details(), TopicDetails.getDefaultInstance());
+    }
+}

@@ -1,0 +1,225 @@
+package io.millrace.mirror.control;
+
+import com.google.common.base.Ascii;
+import com.google.common.collect.Lists;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.link.Mirror;
+import io.millrace.broker.metadata.mirror.MirrorChanges;
+import io.millrace.broker.name.TopicName;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
+import io.millrace.internal.v1.MirrorPartitionState;
+import io.millrace.mirror.source.Answers;
+import io.millrace.mirror.source.MirrorSource;
+import io.millrace.mirror.source.SourceCluster;
+import io.millrace.mirror.source.SourceSettings;
+import io.millrace.mirror.source.SourceTopic;
+import io.millrace.v1.DescribeLinkRequest;
+import io.millrace.v1.LinkDescription;
+import io.millrace.v1.LinkInfo;
+import io.millrace.v1.MirrorPartition;
+import io.millrace.v1.MirrorTopic;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes a link and its topics for operators. Pure.
+ *
+ * @param states of the partitions whose leaders have responded, by topic id and number
+ */
+public record LinkReport(
+        LinkEntry link, LinkView view, Map<UUID, SortedMap<Integer, MirrorPartitionState>> states, long nowMillis) {
+    /** Maximum number of partitions that the problem of a topic names. */
+    private static final int MAX_NAMED_PARTITIONS = 3;
+
+    public static LinkInfo info(LinkEntry link) {
+        return LinkInfo.newBuilder()
+                .setName(link.name())
+                .setSource(link.source())
+                .addAllTopics(link.topics())
+                .addAllGroups(link.groups())
+                .setPrefix(link.prefix())
+                .setNamespace(link.namespace().name())
+                .setSourceClusterId(link.sourceClusterId())
+                .setPaused(link.paused())
+                .build();
+    }
+
+    /** Describes what a new link would copy. Reads the source. */
+    public static LinkDescription preview(LinkEntry link, ClusterImage image, MirrorSource source) {
+        LinkPlan plan = new LinkPlan(link, image, source.cluster());
+        Answers<String, SourceSettings> settings = source.settings(Lists.transform(plan.pending(), SourceTopic::name));
+        LinkView view = LinkView.initial(0).withTopics(plan.source(), settings.problems(), settings.values());
+        return new LinkReport(link, view, Map.of(), 0).describe(image, DescribeLinkRequest.getDefaultInstance());
+    }
+
+    LinkDescription describe(ClusterImage image, DescribeLinkRequest request) {
+        SortedMap<String, MirrorTopic> topics = new TreeMap<>();
+        SourceCluster source = view.source();
+        if (source != null) {
+            LinkPlan plan = new LinkPlan(link, image, source);
+            plan.pending().stream()
+                    .map(topic -> pending(plan, topic))
+                    .forEach(topic -> topics.put(topic.getName(), topic));
+        }
+        for (Topic topic : MirrorChanges.topicsOf(image, link.name())) {
+            MirrorTopic whole = topic(topic);
+            topics.put(
+                    topic.name(),
+                    request.getWithPartitions()
+                            ? whole
+                            : whole.toBuilder().clearPartitions().build());
+        }
+        if (!request.getTopic().isEmpty()) {
+            topics.keySet().retainAll(Set.of(request.getTopic()));
+            if (topics.isEmpty()) {
+                throw unknownTopic(link, request.getTopic());
+            }
+        }
+        return LinkDescription.newBuilder()
+                .setLink(info(link))
+                .setProblem(view.problem())
+                .addAllTopics(topics.values())
+                .build();
+    }
+
+    static FaultException unknownTopic(LinkEntry link, String name) {
+        return Faults.failed(
+                ErrorCode.UNKNOWN_TOPIC,
+                link.resource(),
+                "The link has no topic "
+                        + TopicName.withLegalCharacters(Ascii.truncate(name, TopicName.MAX_LENGTH, "..."))
+                        + ". List its topics with: millrace mirror describe " + link.name());
+    }
+
+    private MirrorTopic pending(LinkPlan plan, SourceTopic topic) {
+        MirrorTopic.Builder described = named(topic.name()).setPartitionCount(topic.partitions());
+        String obstacle = plan.obstacle(topic);
+        return (obstacle.isEmpty() ? described : described.setProblem(obstacle)).build();
+    }
+
+    private MirrorTopic.Builder named(String sourceName) {
+        MirrorTopic.Builder topic = MirrorTopic.newBuilder()
+                .setName(link.target(sourceName).name())
+                .setSourceName(sourceName)
+                .setProblem(view.problems().getOrDefault(sourceName, ""));
+        SourceSettings settings = view.settings().get(sourceName);
+        if (settings != null) {
+            new TreeMap<>(settings.skipped()).forEach((name, value) -> topic.addSkippedSettings(name + "=" + value));
+        }
+        return topic;
+    }
+
+    /** Describes a topic of the link, with its partitions. */
+    MirrorTopic topic(Topic topic) {
+        Mirror mirror = Objects.requireNonNull(topic.mirror());
+        MirrorTopic.Builder described = named(mirror.origin().name())
+                .setPartitionCount(topic.partitions().size());
+        if (topic.state() == Topic.State.CREATING) {
+            return described.build();
+        }
+        Map<Integer, MirrorPartitionState> known = states.getOrDefault(topic.id(), Collections.emptySortedMap());
+        for (int number = 0; number < topic.partitions().size(); number++) {
+            described.addPartitions(partition(topic, number, known.get(number)));
+        }
+        List<MirrorPartition> partitions = described.getPartitionsList();
+        if (topic.mode().isMirroring() && partitions.stream().allMatch(one -> one.hasLogEnd() && one.hasSourceEnd())) {
+            described.setLag(partitions.stream()
+                    .mapToLong(one -> Math.max(0, one.getSourceEnd() - one.getLogEnd()))
+                    .sum());
+        }
+        long caughtUp = known.values().stream()
+                .mapToLong(MirrorPartitionState::getCaughtUpMillis)
+                .min()
+                .orElse(0);
+        if (topic.mode().isMirrored() && caughtUp > 0 && known.size() == partitions.size()) {
+            described.setBehindMillis(Math.max(0, nowMillis - caughtUp));
+        }
+        if (!mirror.reason().isEmpty()) {
+            described.setProblem(mirror.reason());
+        } else if (described.getProblem().isEmpty() || !topic.mode().isMirrored()) {
+            described.setProblem(summary(partitions));
+        }
+        return described
+                .setState(MirrorTopic.State.valueOf(mirror.state().name()))
+                .setGroups(view.groups().getOrDefault(topic.id(), 0))
+                .build();
+    }
+
+    private MirrorPartition partition(Topic topic, int number, @Nullable MirrorPartitionState state) {
+        MirrorPartition.Builder partition = MirrorPartition.newBuilder().setPartition(number);
+        SourceEnds.End end = view.ends().of(LinkPlan.sourcePartition(topic, number));
+        if (end != null) {
+            partition.setSourceEnd(end.offset()).setSourceSeenMillis(end.seenMillis());
+        }
+        if (state == null) {
+            return partition
+                    .setProblem(topic.isPending() ? "" : "has no leader here, or is moving to another shard")
+                    .build();
+        }
+        partition.setLogEnd(state.getLogEnd());
+        if (state.getSourceSeenMillis() > partition.getSourceSeenMillis()) {
+            partition.setSourceEnd(state.getSourceEnd()).setSourceSeenMillis(state.getSourceSeenMillis());
+        }
+        if (topic.mode().isMirrored()) {
+            return partition.setProblem(problem(state)).build();
+        }
+        if (state.hasPromotionOffset()) {
+            partition.setPromotionOffset(state.getPromotionOffset());
+            if (end != null && end.offset() > state.getPromotionOffset()) {
+                partition.setProblem("lacks offsets " + state.getPromotionOffset() + "-" + (end.offset() - 1)
+                        + (topic.mode().isFailover()
+                                ? " of the source, which were not copied before the failover"
+                                : ", which were written to the source after the promotion (late writes)"));
+            }
+        }
+        return partition.build();
+    }
+
+    private static String problem(MirrorPartitionState state) {
+        if (!state.getFailure().isEmpty()) {
+            return state.getFailure();
+        }
+        if (!state.getProblem().isEmpty()) {
+            return "is not being copied: " + state.getProblem();
+        }
+        if (state.getLostOffsets() > 0) {
+            return "lost " + state.getLostOffsets() + " offset(s), which the source deleted before they were copied";
+        }
+        return state.getNeedsSweep() ? "may have missed a tombstone, and is being compared with the source" : "";
+    }
+
+    private static String summary(List<MirrorPartition> partitions) {
+        List<String> problems = partitions.stream()
+                .filter(one -> !one.getProblem().isEmpty())
+                .map(one -> "partition " + one.getPartition() + " " + one.getProblem())
+                .toList();
+        int more = problems.size() - MAX_NAMED_PARTITIONS;
+        return more <= 0
+                ? String.join("; ", problems)
+                : String.join("; ", problems.subList(0, MAX_NAMED_PARTITIONS)) + "; and " + more + " more partition(s)";
+    }
+
+    /** Returns the number of offsets that the source has beyond the promotion offsets of a topic. */
+    long lateOffsets(Topic topic) {
+        long late = 0;
+        for (MirrorPartitionState state :
+                states.getOrDefault(topic.id(), Collections.emptySortedMap()).values()) {
+            SourceEnds.End end = view.ends().of(LinkPlan.sourcePartition(topic, state.getPartition()));
+            late += end == null || !state.hasPromotionOffset()
+                    ? 0
+                    : Math.max(0, end.offset() - state.getPromotionOffset());
+        }
+        return late;
+    }
+}

@@ -1,0 +1,252 @@
+package io.millrace.mirror.control;
+
+import com.google.common.collect.Maps;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.mirror.MirrorCommands;
+import io.millrace.common.Faults;
+import io.millrace.common.Threads;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
+import io.millrace.mirror.source.Answers;
+import io.millrace.mirror.source.MirrorSource;
+import io.millrace.mirror.source.SourceCluster;
+import io.millrace.mirror.source.SourcePartition;
+import io.millrace.mirror.source.SourceSettings;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Controls one link in one term of the metadata's leader. A thread of its own runs a round every few seconds, so a source
+ * that does not respond delays no other link. Every step may be repeated. Thread safe.
+ */
+final class LinkWorker implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LinkWorker.class);
+
+    private static final Duration ROUND = Duration.ofSeconds(5);
+
+    /** Time between two rounds that also read all settings, and write unchanged offsets again. */
+    private static final Duration FULL_ROUND = Duration.ofSeconds(25);
+
+    private final LinkServices services;
+    private final LinkEntry link;
+    private final long term;
+    private final MirrorSource source;
+    private final GroupCopy groups;
+    private final ScheduledExecutorService thread;
+    private final CountDownLatch firstRound = new CountDownLatch(1);
+    private final CountDownLatch closed = new CountDownLatch(1);
+
+    /** Held by a round or a promotion. Otherwise a round could overwrite the final offsets of a promotion with older ones. */
+    private final ReentrantLock turn = new ReentrantLock(true);
+
+    /** Written by the holder of the turn. */
+    private volatile LinkView view;
+
+    private long fullRoundNanos;
+
+    LinkWorker(LinkServices services, LinkEntry link, long term) {
+        this.services = services;
+        this.link = link;
+        this.term = term;
+        this.source = services.open(link.name(), link.source());
+        this.groups = new GroupCopy(services, link, source, term);
+        this.thread = Executors.newSingleThreadScheduledExecutor(Threads.named("link-" + link.name()));
+        this.view = LinkView.initial(services.time().millis());
+        this.fullRoundNanos = services.nanos().getAsLong();
+    }
+
+    void start() {
+        var unused = thread.scheduleWithFixedDelay(this::round, 0, ROUND.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    boolean serves(@Nullable LinkEntry other, long otherTerm) {
+        return link.equals(other) && term == otherTerm;
+    }
+
+    LinkEntry link() {
+        return link;
+    }
+
+    MirrorSource source() {
+        return source;
+    }
+
+    GroupCopy groups() {
+        return groups;
+    }
+
+    LinkView view() {
+        return view;
+    }
+
+    private void round() {
+        turn.lock();
+        try {
+            long now = services.nanos().getAsLong();
+            boolean isFull = now - fullRoundNanos >= 0;
+            LinkPlan plan = syncTopics(isFull);
+            fullRoundNanos = isFull ? now + FULL_ROUND.toNanos() : fullRoundNanos;
+            watchEnds(plan);
+            report(link.paused() ? "" : copyState(plan, isFull));
+        } catch (FaultException e) {
+            report(e.fault().message());
+        } catch (RuntimeException e) {
+            LOG.error("Unexpected error in link {}", link.name(), e);
+            report("Unexpected error. See the log of the broker that leads the metadata.");
+        } finally {
+            turn.unlock();
+            firstRound.countDown();
+        }
+    }
+
+    private void report(String problem) {
+        if (!problem.equals(view.problem()) && closed.getCount() > 0) {
+            if (problem.isEmpty()) {
+                LOG.info("Link {} works again", link.name());
+            } else {
+                LOG.warn("Link {} has a problem, and will retry: {}", link.name(), problem);
+            }
+        }
+        view = view.withProblem(problem);
+    }
+
+    /** Reads the source's topics, and returns how they compare with the mirrors. Needs the turn. */
+    LinkPlan plan() {
+        SourceCluster cluster = source.cluster();
+        if (!cluster.id().equals(link.sourceClusterId())) {
+            var unused = link.paused()
+                    ? null
+                    : services.metadata().changeMirrors(MirrorCommands.putLink(link.withPaused(true), link));
+            throw Faults.failed(
+                    ErrorCode.SOURCE_UNAVAILABLE,
+                    link.resource(),
+                    "Source " + link.source() + " is now cluster " + cluster.id()
+                            + ", but the link copies from cluster " + link.sourceClusterId()
+                            + ". The link is paused. Correct the source's file, and resume the link.");
+        }
+        return new LinkPlan(link, services.image(), cluster);
+    }
+
+    /**
+     * Creates, updates and stops mirrors. Needs the turn.
+     *
+     * @return the plan after the changes
+     */
+    LinkPlan syncTopics(boolean readsAllSettings) {
+        LinkPlan plan = plan();
+        Set<String> names = new HashSet<>();
+        plan.pending().stream()
+                .filter(topic -> plan.obstacle(topic).isEmpty())
+                .forEach(topic -> names.add(topic.name()));
+        mirroring(plan).forEach(topic -> names.add(LinkPlan.origin(topic).name()));
+        Map<String, SourceSettings> settings =
+                new HashMap<>(readsAllSettings ? Map.of() : Maps.filterKeys(view.settings(), names::contains));
+        // The cached settings of a pending topic may be those of a deleted one.
+        plan.pending().forEach(topic -> settings.remove(topic.name()));
+        names.removeAll(settings.keySet());
+        Answers<String, SourceSettings> read =
+                names.isEmpty() ? new Answers<>(Map.of(), Map.of()) : source.settings(names);
+        settings.putAll(read.values());
+        Map<String, String> problems = new TopicSync(services, plan, new Answers<>(settings, read.problems())).run();
+        view = view.withTopics(plan.source(), problems, settings);
+        return new LinkPlan(link, services.image(), plan.source());
+    }
+
+    private static List<Topic> mirroring(LinkPlan plan) {
+        return plan.topics().stream()
+                .filter(topic -> topic.mode().isMirroring() && plan.sourceOf(topic) != null)
+                .toList();
+    }
+
+    /** The ends show the lag of a paused link, writes after a promotion, and for how long a source has been idle. */
+    private void watchEnds(LinkPlan plan) {
+        List<SourcePartition> partitions = LinkPlan.sourcePartitions(
+                plan.topics().stream().filter(plan::watchesSource).toList());
+        view = view.withEnds(view.ends().only(partitions));
+        var unused = bounds(partitions);
+    }
+
+    /** Reads offsets at the source, and notes the ends. Needs the turn. */
+    Answers<SourcePartition, MirrorSource.Bounds> bounds(List<SourcePartition> partitions) {
+        Answers<SourcePartition, MirrorSource.Bounds> bounds =
+                partitions.isEmpty() ? new Answers<>(Map.of(), Map.of()) : source.bounds(partitions);
+        view = view.withEnds(view.ends()
+                .with(
+                        bounds.values(),
+                        services.time().millis(),
+                        services.nanos().getAsLong()));
+        return bounds;
+    }
+
+    /** Returns what could not be copied; empty: nothing. */
+    private String copyState(LinkPlan plan, boolean isFull) {
+        List<Topic> live = mirroring(plan).stream()
+                .filter(topic -> topic.state() == Topic.State.LIVE)
+                .toList();
+        GroupCopy.Result copied = groups.copy(live, isFull ? GroupCopy.Scope.ALL : GroupCopy.Scope.CHANGED);
+        view = view.withGroups(
+                copied.groups(), copied.problem().isEmpty() ? services.time().millis() : view.positionsMillis());
+        return copied.problem();
+    }
+
+    /** Runs work between two rounds. Faults: OVERLOADED if a round takes too long. */
+    <T> T inTurn(Duration patience, Supplier<T> work) {
+        if (!await(() -> turn.tryLock(patience.toNanos(), TimeUnit.NANOSECONDS))) {
+            String problem = view.problem();
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED,
+                    link.resource(),
+                    problem.isEmpty() ? "The link is still waiting for its source. Try again." : problem);
+        }
+        try {
+            return work.get();
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    /** Waits for a time, unless the worker is closed. */
+    void pause(long nanos) {
+        var unused = await(() -> closed.await(nanos, TimeUnit.NANOSECONDS));
+    }
+
+    /** Waits for a limited time until the view has the results of a round. */
+    void awaitFirstRound(Duration patience) {
+        var unused = await(() -> firstRound.await(patience.toNanos(), TimeUnit.NANOSECONDS));
+    }
+
+    private interface Wait {
+        boolean run() throws InterruptedException;
+    }
+
+    private boolean await(Wait wait) {
+        try {
+            return wait.run();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw Faults.failed(ErrorCode.STOPPING, link.resource(), "The broker is stopping.", e);
+        }
+    }
+
+    /** Ends the running round at its next request to the source. */
+    @Override
+    public void close() {
+        closed.countDown();
+        thread.shutdown();
+        source.close();
+    }
+}

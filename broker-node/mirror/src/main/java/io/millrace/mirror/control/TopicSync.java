@@ -1,0 +1,137 @@
+package io.millrace.mirror.control;
+
+import com.google.common.collect.Lists;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.mirror.MirrorChanges.Shape;
+import io.millrace.broker.metadata.mirror.MirrorCommands;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.internal.v1.MirrorCommand;
+import io.millrace.internal.v1.MirrorPartitionState;
+import io.millrace.mirror.source.Answers;
+import io.millrace.mirror.source.SourceSettings;
+import io.millrace.mirror.source.SourceTopic;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Changes the metadata once, as a {@link LinkPlan} requires: creates mirrors, updates them, and stops them. Blocks. */
+final class TopicSync {
+    private static final Logger LOG = LoggerFactory.getLogger(TopicSync.class);
+
+    private final LinkServices services;
+    private final LinkPlan plan;
+    private final Map<String, SourceSettings> settings;
+    private final Map<String, String> problems = new HashMap<>();
+    private final List<Step> steps = new ArrayList<>();
+
+    /** The partitions of the cluster after the steps. */
+    private long partitions;
+
+    /** @param event for the log */
+    private record Step(String sourceName, MirrorCommand command, String event) {}
+
+    /** @param settings by the names of topics at the source. A topic is created only with its settings */
+    TopicSync(LinkServices services, LinkPlan plan, Answers<String, SourceSettings> settings) {
+        this.services = services;
+        this.plan = plan;
+        this.settings = settings.values();
+        this.partitions = plan.image().topics().partitions();
+        settings.problems().forEach((name, why) -> problems.put(name, "its settings cannot be read: " + why));
+        problems.putAll(plan.source().problems());
+    }
+
+    /** Returns the problems of topics, by their names at the source. */
+    Map<String, String> run() {
+        if (!plan.link().paused()) {
+            plan.pending().forEach(this::create);
+        }
+        List<Topic> mirrors = plan.topics().stream()
+                .filter(topic -> topic.state() == Topic.State.LIVE
+                        && topic.mode().isMirrored()
+                        && !topic.mode().readOnly())
+                .toList();
+        Map<UUID, SortedMap<Integer, MirrorPartitionState>> states =
+                services.states().of(mirrors);
+        mirrors.forEach(topic ->
+                update(topic, Objects.requireNonNull(states.get(topic.id())).values()));
+        commit();
+        return problems;
+    }
+
+    private void create(SourceTopic topic) {
+        SourceSettings found = settings.get(topic.name());
+        if (found == null || !plan.obstacle(topic).isEmpty() || !fits(topic, topic.partitions())) {
+            return;
+        }
+        int minEpochBase = services.topics().epochBases().values().stream()
+                .max(Integer::compare)
+                .orElse(0);
+        MirrorCommand command = MirrorCommands.create(
+                services.topics().newId(),
+                plan.link().name(),
+                plan.origin(topic),
+                LinkPlan.placement(topic),
+                LinkPlan.initialShape(topic, found, minEpochBase));
+        steps.add(new Step(topic.name(), command, "created the mirror, with " + topic.partitions() + " partition(s)"));
+    }
+
+    private void update(Topic topic, Collection<MirrorPartitionState> states) {
+        String name = LinkPlan.origin(topic).name();
+        String failure = plan.failure(topic, states);
+        if (failure != null
+                && !failure.equals(Objects.requireNonNull(topic.mirror()).reason())) {
+            String event = failure.isEmpty() ? "continues the copy" : "stopped the copy: " + failure;
+            steps.add(new Step(name, MirrorCommands.fail(topic, failure), event));
+            return;
+        }
+        SourceTopic source = plan.sourceOf(topic);
+        if (source == null || !topic.mode().isMirroring() || plan.link().paused()) {
+            return;
+        }
+        Shape shape = LinkPlan.nextShape(topic, source, settings.get(name));
+        if (shape != null
+                && fits(source, source.partitions() - topic.partitions().size())) {
+            steps.add(new Step(
+                    name,
+                    MirrorCommands.follow(topic, shape),
+                    "copied a change of its partitions, settings or epochs"));
+        }
+    }
+
+    private boolean fits(SourceTopic topic, int more) {
+        Fault fault = more <= 0 ? null : services.topics().tooMany("", topic.partitions(), more, partitions);
+        if (fault != null) {
+            problems.put(topic.name(), fault.message());
+            return false;
+        }
+        partitions += more;
+        return true;
+    }
+
+    private void commit() {
+        List<ItemResult<MirrorCommand>> results =
+                services.metadata().topics().changeMirrors(Lists.transform(steps, Step::command));
+        for (int i = 0; i < steps.size(); i++) {
+            Step step = steps.get(i);
+            Fault fault = results.get(i).fault();
+            if (fault == null) {
+                LOG.info(
+                        "Link {}, topic {}: {}",
+                        plan.link().name(),
+                        plan.link().target(step.sourceName()),
+                        step.event());
+            } else if (fault.code() != ErrorCode.FENCED) {
+                problems.put(step.sourceName(), fault.message());
+            }
+        }
+    }
+}

@@ -1,0 +1,112 @@
+package io.millrace.mirror.control;
+
+import static io.millrace.broker.metadata.image.ClusterImageTest.changed;
+import static io.millrace.mirror.control.Links.LINK;
+import static io.millrace.mirror.control.Links.ORDERS;
+import static io.millrace.mirror.control.Links.SOURCE_ID;
+import static io.millrace.mirror.control.Links.WEEK;
+import static io.millrace.mirror.control.Links.cluster;
+import static io.millrace.mirror.control.Links.source;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ClusterImageTest;
+import io.millrace.broker.metadata.image.KeyRange;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.metadata.mirror.MirrorChanges.Shape;
+import io.millrace.broker.metadata.mirror.MirrorCommands;
+import io.millrace.internal.v1.MirrorPartitionState;
+import io.millrace.internal.v1.TopicDetails;
+import io.millrace.mirror.source.SourceCluster;
+import io.millrace.mirror.source.SourceSettings;
+import io.millrace.mirror.source.SourceTopic;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+final class LinkPlanTest {
+    private static final List<MirrorPartitionState> HEALTHY =
+            List.of(Links.state(10).build());
+
+    private final ClusterImage image = Links.mirroring(ORDERS);
+    private final Topic topic = Links.topic(image);
+
+    private @Nullable String failure(SourceCluster source, List<MirrorPartitionState> states) {
+        return new LinkPlan(LINK, image, source).failure(topic, states);
+    }
+
+    @Test
+    void internalTopicsAndMirrorsAreNotCopied() {
+        TopicDetails mirror = TopicDetails.newBuilder().setIsMirror(true).build();
+        SourceCluster source = cluster(
+                ORDERS,
+                source("new", null, 1, 0, null),
+                source("__x", null, 1, 0, null),
+                source("east.orders", null, 1, 0, mirror));
+
+        assertThat(new LinkPlan(LINK, image, source).pending())
+                .extracting(SourceTopic::name)
+                .containsExactly("new");
+    }
+
+    @Test
+    void anExistingTopicIsLeftAlone() {
+        SourceTopic taken = source("taken", null, 1, 0, null);
+        LinkPlan plan = new LinkPlan(
+                LINK, changed(TopicChanges.create(image, ClusterImageTest.topic(1, "taken", 1))), cluster(taken));
+
+        assertThat(plan.obstacle(taken)).contains("already exists");
+    }
+
+    @Test
+    void theEpochBaseIsRaisedWhenHalfOfItsMarginIsUsedUp() {
+        assertThat(topic.partitions().get(0).epochBase()).isEqualTo(1_000_003);
+
+        assertThat(LinkPlan.nextShape(topic, source("orders", SOURCE_ID, 1, 500_003, null), WEEK))
+                .isNull();
+        assertThat(LinkPlan.nextShape(topic, source("orders", SOURCE_ID, 1, 500_004, null), null))
+                .isEqualTo(new Shape(KeyRange.divide(1), Map.of(), 1_500_004));
+    }
+
+    @Test
+    void partitionsAndSettingsFollowExceptThoseOfTheObjectStore() {
+        SourceSettings changed =
+                new SourceSettings(Map.of("retention.millis", "1000", "local.retention.bytes", "5"), Map.of());
+
+        assertThat(LinkPlan.nextShape(topic, source("orders", SOURCE_ID, 2, 3, null), changed))
+                .isEqualTo(new Shape(KeyRange.divide(2), Map.of("retention.millis", "1000"), 1_000_003));
+    }
+
+    @Test
+    void aDeletedOrReplacedSourceOrAFailedPartitionStopsTheCopy() {
+        assertThat(failure(cluster(ORDERS), HEALTHY)).isEmpty();
+        assertThat(failure(cluster(), HEALTHY)).contains("deleted at the source");
+        assertThat(failure(cluster(source("orders", new UUID(8, 8), 1, 3, null)), HEALTHY))
+                .contains("created again");
+        assertThat(failure(
+                        cluster(ORDERS),
+                        List.of(Links.state(10).setFailure("diverged").build())))
+                .isEqualTo("partition 0 diverged");
+    }
+
+    @Test
+    void missingInformationNeitherStopsNorContinuesACopy() {
+        assertThat(failure(new SourceCluster("a", Map.of(), Map.of("orders", "no leader")), HEALTHY))
+                .isNull();
+        assertThat(failure(cluster(ORDERS), List.of())).isNull();
+    }
+
+    @Test
+    void aTopicThatReappearsContinuesOnlyIfItHasAnId() {
+        for (SourceTopic source : List.of(ORDERS, source("orders", null, 1, 3, null))) {
+            ClusterImage mirroring = Links.mirroring(source);
+            ClusterImage failed = Links.after(mirroring, MirrorCommands.fail(Links.topic(mirroring), "deleted"));
+
+            assertThat(new LinkPlan(LINK, failed, cluster(source)).failure(Links.topic(failed), HEALTHY))
+                    .isEqualTo(source.id() == null ? null : "");
+        }
+    }
+}

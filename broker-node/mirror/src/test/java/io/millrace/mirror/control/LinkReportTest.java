@@ -1,0 +1,59 @@
+package io.millrace.mirror.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.mirror.MirrorCommands;
+import io.millrace.internal.v1.MirrorPartitionState;
+import io.millrace.mirror.source.MirrorSource;
+import io.millrace.v1.MirrorTopic;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+final class LinkReportTest {
+    private final ClusterImage image = Links.mirroring(Links.ORDERS);
+
+    /** The controller saw the source's end 25 at the time 2,000. */
+    private final LinkView view = LinkView.initial(0)
+            .withEnds(SourceEnds.NONE.with(Map.of(Links.PARTITION, new MirrorSource.Bounds(0, 25, 25)), 2_000, 0));
+
+    private LinkReport report(MirrorPartitionState.Builder state) {
+        return new LinkReport(Links.LINK, view, Links.states(state), 5_000);
+    }
+
+    @Test
+    void theLagCountsToTheNewestKnownEnd() {
+        MirrorPartitionState.Builder state = Links.state(10).setSourceEnd(20).setCaughtUpMillis(800);
+
+        assertThat(report(state.setSourceSeenMillis(1_000))
+                        .topic(Links.topic(image))
+                        .getLag())
+                .isEqualTo(15);
+        MirrorTopic newer =
+                report(state.setSourceEnd(40).setSourceSeenMillis(3_000)).topic(Links.topic(image));
+        assertThat(newer.getLag()).isEqualTo(30);
+        assertThat(newer.getBehindMillis()).isEqualTo(4_200);
+    }
+
+    @Test
+    void aPartitionWithoutALeaderMakesTheLagUnknown() {
+        MirrorTopic topic = new LinkReport(Links.LINK, view, Map.of(), 5_000).topic(Links.topic(image));
+
+        assertThat(topic.hasLag()).isFalse();
+        assertThat(topic.getProblem()).startsWith("partition 0 has no leader");
+    }
+
+    @Test
+    void recordsBeyondThePromotionOffsetAreReported() {
+        Topic promoted = Links.topic(Links.after(image, MirrorCommands.promote(Links.topic(image), false)));
+        LinkReport late = report(Links.state(99).setPromotionOffset(20));
+
+        assertThat(late.topic(promoted).getProblem()).contains("offsets 20-24", "late writes");
+        assertThat(late.lateOffsets(promoted)).isEqualTo(5);
+        assertThat(report(Links.state(99).setPromotionOffset(25))
+                        .topic(promoted)
+                        .getProblem())
+                .isEmpty();
+    }
+}
