@@ -93,6 +93,7 @@ final class RightsTest {
         all.put("DeleteTopic", "{name: 'NAME'}");
         all.put("AlterTopicConfig", "{name: 'NAME', set: {'retention.time': '1h'}}");
         all.put("AddPartitions", "{name: 'NAME', count: 9}");
+        all.put("SetTopicReadOnly", "{name: 'NAME', read_only: true}");
         all.put("TrimTopic", "{name: 'NAME', partitions: [{partition: 0, log_start: 1}]}");
         all.put("VerifyReplicas", "{topic: 'NAME'}");
         all.put("EraseRecords", "{topic: 'NAME', key: 'AA=='}");

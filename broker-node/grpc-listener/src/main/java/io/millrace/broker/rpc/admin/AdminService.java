@@ -20,6 +20,7 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Bounds;
 import io.millrace.broker.metadata.routing.Numbers;
@@ -65,6 +66,7 @@ import io.millrace.v1.FinalizeFormatsResponse;
 import io.millrace.v1.HistorySeries;
 import io.millrace.v1.ListTopicsRequest;
 import io.millrace.v1.ListTopicsResponse;
+import io.millrace.v1.MirrorTopic;
 import io.millrace.v1.PartitionDescription;
 import io.millrace.v1.PartitionRetention;
 import io.millrace.v1.ReadHistoryRequest;
@@ -72,6 +74,8 @@ import io.millrace.v1.ReadHistoryResponse;
 import io.millrace.v1.ReplicaDescription;
 import io.millrace.v1.SetReplicationRequest;
 import io.millrace.v1.SetReplicationResponse;
+import io.millrace.v1.SetTopicReadOnlyRequest;
+import io.millrace.v1.SetTopicReadOnlyResponse;
 import io.millrace.v1.ShardDescription;
 import io.millrace.v1.ShardMove;
 import io.millrace.v1.TopicDescription;
@@ -273,6 +277,17 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     }
 
     @Override
+    public void setTopicReadOnly(SetTopicReadOnlyRequest request, StreamObserver<SetTopicReadOnlyResponse> responses) {
+        Unary.answer(responses, errors, () -> {
+            Topic topic =
+                    topics.setReadOnly(Callers.current(), request.getName(), request.getReadOnly(), deadlines.ofCall());
+            return SetTopicReadOnlyResponse.newBuilder()
+                    .setTopic(description(topic))
+                    .build();
+        });
+    }
+
+    @Override
     public void trimTopic(TrimTopicRequest request, StreamObserver<TrimTopicResponse> responses) {
         Unary.answer(responses, errors, () -> {
             requireAtMost(MAX_ITEMS, request.getPartitionsCount(), "partitions", Topic.resource(request.getName()));
@@ -303,7 +318,17 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 .setReplication(topic.replication())
                 .setReplicas(metadata.image().replication())
                 .setBalance(topic.balance().text())
+                .setReadOnly(topic.mode().readOnly())
                 .setPartitionCount(topic.partitions().size());
+        Mirror mirror = topic.mirror();
+        if (mirror != null && !mirror.link().isEmpty()) {
+            description
+                    .getMirrorBuilder()
+                    .setLink(mirror.link())
+                    .setSourceName(mirror.origin().name())
+                    .setState(MirrorTopic.State.valueOf(mirror.state().name()))
+                    .setProblem(mirror.reason());
+        }
         if (Callers.current().may(Operation.DESCRIBE_CONFIGS, Resource.topic(topic.name()))) {
             description
                     .putAllConfig(topic.config())
