@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -53,6 +54,26 @@ final class ConsoleIT {
     void restoresADeletedTopic() throws Exception {
         objectStore = Files.createDirectory(directory.resolve("store")).toString();
         run("backup.js", false);
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "millrace.console-mirror", matches = "true")
+    void createsALinkAndPromotesItsTopics() throws Exception {
+        requireInstalled();
+        Path sources = Files.createDirectory(directory.resolve("sources"));
+        try (TestBroker source = TestBroker.start(directory.resolve("east"), "kafka.port=0");
+                TestBroker target = TestBroker.start(directory.resolve("west"), "mirror.sources=" + sources)) {
+            Files.writeString(
+                    sources.resolve("east.properties"), "bootstrap.servers=127.0.0.1:" + source.port("kafka"));
+            String host = "http://127.0.0.1:";
+            ProcessBuilder script = new ProcessBuilder(
+                    "node",
+                    "mirror.js",
+                    host + target.broker.httpPort(),
+                    PICTURES.toString(),
+                    host + source.broker.httpPort());
+            run(script.directory(SCRIPT.toFile()).redirectErrorStream(true), line -> false);
+        }
     }
 
     @Test

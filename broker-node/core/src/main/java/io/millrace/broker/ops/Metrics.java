@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -36,6 +37,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The broker's metrics, in the format of Prometheus: names {@code millrace_…}, base units. Thread safe. */
@@ -135,6 +137,15 @@ public final class Metrics implements AutoCloseable {
     /** As {@link #value(String)}, only for values with a label. */
     public double value(String name, String label, String labelValue) {
         return sum(registry.find(name).tag(label, labelValue).meters());
+    }
+
+    /** Returns the present values of a gauge, with their labels. */
+    public List<Labelled> values(String name) {
+        return registry.find(name).gauges().stream()
+                .map(gauge -> new Labelled(
+                        gauge.getId().getTags().stream().collect(Collectors.toMap(Tag::getKey, Tag::getValue)),
+                        gauge.value()))
+                .toList();
     }
 
     private static double sum(Collection<Meter> meters) {

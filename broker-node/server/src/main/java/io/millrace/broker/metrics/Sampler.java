@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -34,6 +35,7 @@ public final class Sampler {
     private static final Logger LOG = LoggerFactory.getLogger(Sampler.class);
 
     private static final int MAX_OF_A_KIND = 1_000;
+    private static final String NAMESPACE_LABEL = "millrace_namespace";
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
@@ -207,7 +209,7 @@ public final class Sampler {
     private static Labelled labelled(Namespace namespace, Map<String, String> labels, double value) {
         Map<String, String> all = new HashMap<>(labels);
         if (!namespace.isDefault()) {
-            all.put("millrace_namespace", namespace.name());
+            all.put(NAMESPACE_LABEL, namespace.name());
         }
         return new Labelled(all, value);
     }
@@ -215,6 +217,8 @@ public final class Sampler {
     private Map<Name, Double> figures(long now) {
         Map<Name, Double> figures = new HashMap<>();
         own(figures, now);
+        addLinks(figures, "mirror.lag.records", Double::sum);
+        addLinks(figures, "mirror.behind.seconds", Math::max);
         for (TopicLag lag : lags) {
             figures.merge(new Name("group.lag.records", lag.group()), (double) lag.records(), Double::sum);
             figures.merge(new Name("group.lag.bytes", lag.group()), (double) lag.bytes(), Double::sum);
@@ -233,6 +237,16 @@ public final class Sampler {
                 topicRates.values().stream().mapToDouble(Double::doubleValue).sum());
         topicRates.forEach((topic, rate) -> figures.put(new Name("topic.appended.records.per.second", topic), rate));
         return figures;
+    }
+
+    /** Adds a metric of mirrored topics, combined into one value for each link. */
+    private void addLinks(Map<Name, Double> figures, String figure, BinaryOperator<Double> combine) {
+        for (Labelled one : metrics.values("millrace." + figure)) {
+
+            QualifiedName link = Namespace.ofStored(one.labels().getOrDefault(NAMESPACE_LABEL, ""))
+                    .qualify(one.labels().getOrDefault("link", ""));
+            figures.merge(new Name(figure, link), one.value(), combine);
+        }
     }
 
     /** Adds the figures of the broker itself. */

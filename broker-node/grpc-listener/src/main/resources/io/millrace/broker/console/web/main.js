@@ -18,6 +18,7 @@ import { exchangesPage } from './pages/exchanges.js';
 import { groupPage } from './pages/group.js';
 import { groupsPage } from './pages/groups.js';
 import { loginPage } from './pages/login.js';
+import { mirrorPage, mirrorsPage } from './pages/mirrors.js';
 import { overviewPage } from './pages/overview.js';
 import { queuePage } from './pages/queue.js';
 import { queuesPage } from './pages/queues.js';
@@ -38,6 +39,7 @@ const OBJECT_PAGES = new Map(
     queue: queuePage,
     exchange: exchangePage,
     broker: brokerPage,
+    mirror: mirrorPage,
   }),
 );
 const LIST_PAGES = new Map(
@@ -51,6 +53,7 @@ const LIST_PAGES = new Map(
     transactions: transactionsPage,
     brokers: brokersPage,
     backup: backupPage,
+    mirrors: mirrorsPage,
     quotas: quotasPage,
     access: accessPage,
   }),

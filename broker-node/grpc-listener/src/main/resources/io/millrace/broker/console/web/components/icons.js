@@ -13,6 +13,7 @@ const PATHS = {
   transactions: 'M3 7h13M13 4l3 3l-3 3M17 14H4M7 11l-3 3l3 3',
   brokers: 'M3 3h14v6H3zM3 11h14v6H3zM6 6h1M6 14h1',
   backup: 'M3 4h14v4H3zM4.5 8v8h11V8M8 11h4',
+  mirrors: 'M10 2v16M7 5L2 15h5zM13 5l5 10h-5z',
   quotas: 'M4 16a7.5 7.5 0 1 1 12 0M10 12l3-4',
   access: 'M4 9h12v8H4zM7 9V6a3 3 0 0 1 6 0v3',
   search: 'M9 3a6 6 0 1 0 0 12a6 6 0 0 0 0-12M13.5 13.5L17 17',

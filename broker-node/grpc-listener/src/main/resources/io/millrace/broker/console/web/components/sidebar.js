@@ -20,6 +20,7 @@ const LISTS = [
   ['Transactions', 'transactions'],
   ['Brokers', 'brokers'],
   ['Backup', 'backup'],
+  ['Mirrors', 'mirrors'],
   ['Quotas', 'quotas'],
   ['Access', 'access'],
 ];

@@ -18,6 +18,7 @@ import { loadBackupFindings } from './backup.js';
 import { replicaMoves } from './brokers.js';
 import { connectPanel } from './connect.js';
 import { clusterFindings, failedCheck, loadApplications } from './health.js';
+import { loadMirrorFindings } from './mirrors.js';
 import { MESSAGE_COLUMNS } from './queues.js';
 import { quotaTable } from './quotas.js';
 
@@ -102,6 +103,7 @@ export function overviewPage(_, signal) {
   const metrics = poll(signal, 15, (options) => readMetrics({ figures: [...TILES.map(([, figure]) => figure), 'disk.full'] }, options));
   const applications = poll(signal, 5, loadApplications);
   const backup = poll(signal, 15, loadBackupFindings);
+  const mirrors = poll(signal, 15, loadMirrorFindings);
   const topics = poll(signal, 10, (options) => call('Admin.ListTopics', { withoutPartitions: true, limit: 1 }, options));
   const connect = connectPanel(signal);
 
@@ -112,6 +114,7 @@ export function overviewPage(_, signal) {
         ...failedCheck('the cluster', cluster.error),
         ...clusterFindings(described, past),
         ...(backup.value ?? []),
+        ...(mirrors.value ?? []),
         ...failedCheck('groups and queues', !cluster.error && applications.error),
         ...(applications.value?.findings ?? []),
       ];

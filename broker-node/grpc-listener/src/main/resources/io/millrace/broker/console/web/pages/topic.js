@@ -17,6 +17,7 @@ import { html, when } from '../view.js';
 import { exclusion } from './balancing.js';
 import { leaderLink } from './brokers.js';
 import { GROUP_COLUMNS } from './groups.js';
+import { writeModeBadge } from './mirrors.js';
 import { QUEUE_COLUMNS } from './queues.js';
 import { recordsTab } from './records.js';
 import { APPEND_RATE } from './topics.js';
@@ -135,6 +136,18 @@ function topicFigures(topic, metrics) {
   ]);
 }
 
+/**
+ * Explains why clients cannot write to the topic.
+ * @param {Api.TopicDescription} topic
+ */
+function writeMode(topic) {
+  const { mirror, readOnly } = topic;
+  if (mirror && mirror.state !== 'PROMOTED') {
+    return html`${writeModeBadge(topic)} Copied from ${mirror.sourceName} by link ${link(['mirror', mirror.link])}. ${mirror.problem}`;
+  }
+  return readOnly ? html`${writeModeBadge(topic)} The topic refuses new records.` : undefined;
+}
+
 /** @type {Page} */
 export function topicPage(name, signal) {
   const described = poll(signal, 5, (options) => describeTopic({ name, maxPartitions: MAX_SUMMED }, options));
@@ -161,6 +174,7 @@ export function topicPage(name, signal) {
   return () => html`
     ${heading(name, {
       parent: 'Topics',
+      about: described.value && writeMode(described.value),
       actions: when(described.value, (topic) => [
         button(publishRecord(name), 'primary'),
         button(addPartitions(topic)),

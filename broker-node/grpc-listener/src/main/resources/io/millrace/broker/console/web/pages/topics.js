@@ -10,8 +10,9 @@ import { heading, loaded } from '../components/parts.js';
 import { PAGE_ROWS, filterBox, nameColumn, numeric, pageNumber, table } from '../components/table.js';
 import { shownMetrics } from '../components/trend.js';
 import { bytes, count, plural, rate } from '../format.js';
-import { param, setParams } from '../router.js';
+import { link, param, setParams } from '../router.js';
 import { html, when } from '../view.js';
+import { writeModeBadge } from './mirrors.js';
 
 export const APPEND_RATE = 'topic.appended.records.per.second';
 /** The metric of each column that has one. */
@@ -83,7 +84,7 @@ export function topicsPage(_, signal) {
         onShow: shown.select,
         empty: 'No topics yet.',
         columns: [
-          nameColumn('topic'),
+          { ...nameColumn('topic'), cell: (topic) => [link(['topic', topic.name]), ' ', writeModeBadge(topic)] },
           metricColumn('Records', count),
           metricColumn('Size', bytes),
           metricColumn('Records in', rate),
