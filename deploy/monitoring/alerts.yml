@@ -238,3 +238,45 @@ groups:
           summary: 'Broker {{ $labels.instance }} found missing or damaged records in the object store.'
           description: 'Offloaded records may be unreadable, and restore points incomplete.'
           runbook: docs/operate/runbook.md#millraceobjectdamaged
+      - alert: MillraceMirrorBehind
+        expr: 'max by (job, link) (millrace_mirror_behind_seconds) > 300'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Link {{ $labels.link }} is {{ $value | humanizeDuration }} behind its source.'
+          description: 'A failover would lose the records of this time.'
+          runbook: docs/operate/runbook.md#millracemirrorbehind
+      - alert: MillraceMirrorFailed
+        expr: 'sum by (job, link, topic) (millrace_mirror_failed_partitions) > 0'
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Link {{ $labels.link }} has stopped copying topic {{ $labels.topic }}.'
+          description: 'The copy does not resume by itself.'
+          runbook: docs/operate/runbook.md#millracemirrorfailed
+      - alert: MillraceMirrorLostRecords
+        expr: 'sum by (job, link, topic) (increase(millrace_mirror_lost_offsets_total[1h])) > 0'
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The source deleted records of topic {{ $labels.topic }} before link {{ $labels.link }} copied them.'
+          description: 'Consumers of the mirror do not get these records.'
+          runbook: docs/operate/runbook.md#millracemirrorlostrecords
+      - alert: MillraceMirrorLateWrites
+        expr: 'max by (job, link, topic) (millrace_mirror_late_records) > 0'
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The source has records that the promoted topic {{ $labels.topic }} lacks.'
+          description: 'A producer may still write to the source.'
+          runbook: docs/operate/runbook.md#millracemirrorlatewrites
+      - alert: MillraceMirrorOffsetsOld
+        expr: 'max by (job, link) (millrace_mirror_positions_age_seconds) > 300'
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Link {{ $labels.link }} has not copied group offsets for {{ $value | humanizeDuration }}.'
+          description: 'A group that moves now would read records again.'
+          runbook: docs/operate/runbook.md#millracemirroroffsetsold

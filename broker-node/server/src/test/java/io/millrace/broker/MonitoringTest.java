@@ -46,6 +46,9 @@ class MonitoringTest {
     private static final Path DASHBOARD = Path.of("../../deploy/monitoring/dashboard.json");
     private static final Path RUNBOOK = Path.of("../../docs/operate/runbook.md");
     private static final String KAFKA = "millrace_kafka_";
+    /** These exist only with a link, and MirrorCommandsTest checks them. */
+    private static final String MIRROR = "millrace_mirror_";
+
     private static final Pattern METRIC = Pattern.compile("\\b(millrace|jvm|process|system|disk)(_[a-z0-9]+)+\\b");
 
     @TempDir
@@ -137,6 +140,7 @@ class MonitoringTest {
                 .findValues("expr")
                 .forEach(expr -> wanted.addAll(named(expr.asText())));
         wanted.remove("millrace_namespace"); // a label
+        wanted.removeIf(name -> name.startsWith(MIRROR));
         assertThat(wanted).hasSizeGreaterThan(25);
         // Groups, topics and queues are looked at every 15 s.
         Awaitility.await()
@@ -160,7 +164,7 @@ class MonitoringTest {
                     .matcher(expression);
             while (function.find()) {
                 boolean isOfCounters = function.group(1).matches("i?rate|increase");
-                if (!function.group(2).startsWith(KAFKA)) {
+                if (!function.group(2).startsWith(KAFKA) && !function.group(2).startsWith(MIRROR)) {
                     (isOfCounters ? counted : measured).add(function.group(2));
                 }
             }
