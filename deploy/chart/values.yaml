@@ -29,6 +29,10 @@ objectStoreSecret: ""
 # Name of an existing service account, for object-store.authentication web-identity or container.
 serviceAccountName: ""
 
+# Name of a Secret with a key SOURCE.properties for each source of a link (see docs/operate/mirroring.md). Its keys are
+# files in /etc/millrace/mirror, so it can also contain certificates.
+mirrorSecret: ""
+
 # Broker certificates. Without them, a new installation fails and prints the commands that create them.
 # Every pod can read all private keys in the Secret.
 tls:

@@ -7,6 +7,7 @@ settings:
   limits.max-calls-per-connection: "512"
   stop.grace: 20s
 objectStoreSecret: millrace-s3
+mirrorSecret: millrace-sources
 serviceAccountName: millrace
 kafka:
   enabled: true

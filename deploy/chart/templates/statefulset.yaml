@@ -114,6 +114,10 @@ spec:
             - amqp.port={{ if include "millrace.hasAmqp" . }}5672{{ else }}-1{{ end }}
             - --set
             - amqp.management-port={{ if include "millrace.hasAmqp" . }}15672{{ else }}-1{{ end }}
+            {{- if .Values.mirrorSecret }}
+            - --set
+            - mirror.sources=/etc/millrace/mirror
+            {{- end }}
             {{- range $key, $value := .Values.settings }}
             - --set
             - {{ include "millrace.setting" (list $key $value) | quote }}
@@ -193,12 +197,23 @@ spec:
               mountPath: /etc/millrace/tls
               readOnly: true
             {{- end }}
+            {{- if .Values.mirrorSecret }}
+            - name: mirror
+              mountPath: /etc/millrace/mirror
+              readOnly: true
+            {{- end }}
       volumes:
         # Native libraries are extracted to this directory.
         - name: tmp
           emptyDir: {}
         {{- with .Values.tls.secret }}
         - name: tls
+          secret:
+            secretName: {{ . }}
+            defaultMode: 0440
+        {{- end }}
+        {{- with .Values.mirrorSecret }}
+        - name: mirror
           secret:
             secretName: {{ . }}
             defaultMode: 0440
