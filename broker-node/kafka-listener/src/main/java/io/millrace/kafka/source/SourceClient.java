@@ -41,6 +41,7 @@ final class SourceClient implements AutoCloseable {
     private final Selector selector;
     private final NetworkClient client;
     private final List<Request> unsent = new ArrayList<>();
+    private final List<Request> unanswered = new ArrayList<>();
 
     /** How the last connection to each node ended. */
     private final Map<String, ChannelState.State> ends = new HashMap<>();
@@ -97,13 +98,23 @@ final class SourceClient implements AutoCloseable {
     CompletableFuture<AbstractResponse> send(Node node, AbstractRequest.Builder<?> builder, Duration timeout) {
         Request request = new Request(node, builder, timeout, nowMillis(), new CompletableFuture<>());
         unsent.add(request);
+        unanswered.add(request);
         return request.response();
     }
 
     void poll(Duration timeout) {
         unsent.removeIf(this::trySend);
-        client.poll(
-                unsent.isEmpty() ? timeout.toMillis() : Math.min(timeout.toMillis(), CONNECT_POLL_MILLIS), nowMillis());
+        try {
+            client.poll(
+                    unsent.isEmpty() ? timeout.toMillis() : Math.min(timeout.toMillis(), CONNECT_POLL_MILLIS),
+                    nowMillis());
+        } catch (RuntimeException e) {
+            // The client does not name the connection whose response it failed to parse.
+            List<Request> all = List.copyOf(unanswered);
+            all.forEach(request -> client.close(request.node().idString()));
+            all.forEach(request -> fail(request, notKafka("sent an invalid response", request.node())));
+            return;
+        }
         selector.disconnected().forEach((node, state) -> ends.put(node, state.state()));
         // The callback of a failed request may add another one.
         for (Request request : List.copyOf(unsent)) {
@@ -117,6 +128,7 @@ final class SourceClient implements AutoCloseable {
 
     private void fail(Request request, FaultException fault) {
         unsent.remove(request);
+        unanswered.remove(request);
         request.response().completeExceptionally(fault);
     }
 
@@ -141,6 +153,7 @@ final class SourceClient implements AutoCloseable {
 
     private void complete(Request request, ClientResponse response) {
         if (response.hasResponse()) {
+            unanswered.remove(request);
             request.response().complete(response.responseBody());
         } else if (response.versionMismatch() != null) {
             fail(request, properties.unavailable(response.versionMismatch()));
@@ -168,9 +181,12 @@ final class SourceClient implements AutoCloseable {
                     + ". Check that the broker is running, and "
                     + (node.id() < 0 ? "bootstrap.servers." : "that this host can reach its advertised address."));
         }
-        return properties.unavailable("closed the connection at " + address(node)
-                + " before the first request. Check that this is a Kafka port with security.protocol "
-                + properties.protocol() + ".");
+        return notKafka("closed the connection before the first request", node);
+    }
+
+    private FaultException notKafka(String event, Node node) {
+        return properties.unavailable(event + ". Check that " + address(node)
+                + " is a Kafka port with security.protocol " + properties.protocol() + ".");
     }
 
     /** Returns the time of the clock that the client uses for its connections. */
