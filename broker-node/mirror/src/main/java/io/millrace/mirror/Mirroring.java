@@ -4,10 +4,12 @@ import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.mirror.MirrorChanges;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
@@ -18,6 +20,7 @@ import io.millrace.mirror.control.LinkReport;
 import io.millrace.mirror.control.LinkServices;
 import io.millrace.mirror.control.Promotion;
 import io.millrace.mirror.control.SourceProbe;
+import io.millrace.mirror.copy.MirrorVerifier;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.v1.AlterLinkRequest;
@@ -41,6 +44,14 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
     private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration VERIFY_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration PROMOTE_TIMEOUT = Duration.ofSeconds(60);
+
+    public Mirroring {
+        services.commands()
+                .leaders()
+                .handlers()
+                .register(
+                        PeerServiceGrpc.getVerifyMirrorMethod(), (request, deadline) -> verifyHere(services, request));
+    }
 
     /** Creates a link, unless the request is a dry run. Returns the topics that it will mirror. */
     public LinkDescription create(Namespace namespace, CreateLinkRequest request) {
@@ -148,6 +159,15 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
                             PeerServiceGrpc.getVerifyMirrorMethod(),
                             request);
         });
+    }
+
+    private static VerifyMirrorResponse verifyHere(LinkServices services, VerifyMirrorRequest request) {
+        LinkEntry link = services.link(request.getLink());
+        Topic topic = services.topic(link.name(), request.getTopic());
+        Place place = services.topics().partitions().place(topic, request.getPartition());
+        try (MirrorSource source = services.open(link.name(), link.source())) {
+            return MirrorVerifier.step(place, source, request.getFromOffset(), services.nanos());
+        }
     }
 
     private LeaderClient leaders() {

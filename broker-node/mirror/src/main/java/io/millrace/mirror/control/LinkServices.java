@@ -74,13 +74,23 @@ public record LinkServices(
 
     /** Returns the id of this cluster, as a link of another cluster sees it. */
     public String clusterId() {
-        return IdBytes.text(Objects.requireNonNull(image().clusterId()));
+        return clusterId(image());
+    }
+
+    private static String clusterId(ClusterImage image) {
+        return IdBytes.text(Objects.requireNonNull(image.clusterId()));
     }
 
     /** Opens a link's source, which the caller closes. */
     public MirrorSource open(String link, String source) {
-        return sources.open(
-                source,
-                LinkQuery.newBuilder().setLink(link).setClusterId(clusterId()).build());
+        return sources.open(source, query(image(), link));
+    }
+
+    /** Returns how a link names itself to a Millrace source. */
+    public static LinkQuery query(ClusterImage image, String link) {
+        return LinkQuery.newBuilder()
+                .setLink(link)
+                .setClusterId(clusterId(image))
+                .build();
     }
 }

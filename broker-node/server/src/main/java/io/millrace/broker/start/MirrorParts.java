@@ -1,16 +1,20 @@
 package io.millrace.broker.start;
 
 import io.millrace.broker.lifecycle.StartedParts;
+import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.mirror.Mirroring;
 import io.millrace.mirror.control.LinkController;
 import io.millrace.mirror.control.LinkServices;
 import io.millrace.mirror.control.PartitionStates;
 import io.millrace.mirror.control.SourceProbe;
+import io.millrace.mirror.copy.MirrorFetchers;
+import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceFiles;
 import io.millrace.replication.Leadership;
 import io.millrace.time.Time;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
 
 /**
  * The step that starts mirroring.
@@ -22,18 +26,24 @@ public record MirrorParts(Mirroring mirroring, Runnable whenRegistered) {
         StartedParts parts = host.parts();
         Time time = host.environment().time();
         SourceFiles sources = SourceFiles.in(host.config().mirrorSources(), host.topicConfigs(), time);
+        Function<LinkEntry, MirrorSource> open = link -> sources.open(
+                link.source(), LinkServices.query(built.core().partitions().image(), link.name()));
+        MirrorFetchers fetchers =
+                parts.add("mirror fetchers", new MirrorFetchers(built.core(), open, host.metrics(), time));
         LinkServices services = new LinkServices(
                 built.core().topics(),
                 sources,
-                new PartitionStates(built.commands().router(), partition -> null),
+                new PartitionStates(built.commands().router(), fetchers::progress),
                 host.environment().random(),
                 time,
                 host.nanos());
         ScheduledExecutorService timers = parts.timers("links");
         LinkController controller =
                 parts.add("link controller", new LinkController(services, () -> leaderTerm(role), host.metrics()));
-        return new MirrorParts(
-                new Mirroring(services, new SourceProbe(services, role::isReachable)), () -> controller.start(timers));
+        return new MirrorParts(new Mirroring(services, new SourceProbe(services, role::isReachable)), () -> {
+            controller.start(timers);
+            fetchers.start();
+        });
     }
 
     private static long leaderTerm(ClusterRole role) {

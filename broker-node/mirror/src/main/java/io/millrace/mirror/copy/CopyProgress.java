@@ -1,0 +1,112 @@
+package io.millrace.mirror.copy;
+
+import io.millrace.replication.state.mirror.MirrorProgress;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** How far a partition is behind its source, and what it may have missed. Not thread safe. */
+final class CopyProgress {
+    private static final Logger LOG = LoggerFactory.getLogger(CopyProgress.class);
+    private static final long NONE = -1;
+
+    private final PendingSweep sweep = new PendingSweep();
+    private final String name;
+    private final long createdMillis;
+    private long sourceEnd;
+    private long sourceEndMillis;
+
+    /** All that the source had at this time is stored. 0: never. */
+    private long caughtUpMillis;
+
+    /** An end that the source had, and when. Under load the newest end is never reached, but this one is. */
+    private long goal = NONE;
+
+    private long goalMillis;
+    private long holeMillis;
+    private long lostOffsets;
+    private long skippedFrom;
+    private long skippedTo;
+
+    /** The source had no tombstone for a stored record before this time. */
+    private long safeMillis;
+
+    /** @param name of the local partition, for the log */
+    CopyProgress(String name, MirrorProgress stored, MirroredLog.State state, long tombstoneMillis, long nowMillis) {
+        this.name = name;
+        createdMillis = nowMillis;
+        sourceEnd = stored.sourceEnd();
+        sourceEndMillis = stored.sourceEndMillis();
+        caughtUpMillis = stored.caughtUpMillis();
+        lostOffsets = stored.lostOffsets();
+        boolean isEmpty = state.logStart() == state.logEnd();
+        safeMillis = isEmpty ? nowMillis : caughtUpMillis;
+        if (!isEmpty) {
+            if (stored.needsSweep()) {
+                sweep.require(state.logEnd());
+            }
+            // The previous leader may have passed a hole, and stopped before it stored its progress.
+            passedHole(state.logEnd(), tombstoneMillis, nowMillis);
+        }
+    }
+
+    void seen(long end, long nowMillis) {
+        sourceEnd = end;
+        sourceEndMillis = nowMillis;
+        if (goal == NONE) {
+            goal = end;
+            goalMillis = nowMillis;
+        }
+    }
+
+    /** Notes offsets that the source deleted before they were copied. A new partition has lost nothing. */
+    void skipped(long from, long to) {
+        if (from > 0 || caughtUpMillis > 0) {
+            skippedFrom = from;
+            skippedTo = to;
+        }
+    }
+
+    /** Notes offsets without records below {@code end}. If the copy is late, one of them may have been a tombstone. */
+    void passedHole(long end, long tombstoneMillis, long nowMillis) {
+        if (nowMillis - safeMillis > tombstoneMillis / 2) {
+            sweep.require(end);
+            holeMillis = nowMillis;
+        }
+    }
+
+    /** Notes the log end, and counts the skipped offsets below it as lost. */
+    void stored(long logEnd) {
+        if (goal != NONE && logEnd >= goal) {
+            caughtUpMillis = logEnd >= sourceEnd ? sourceEndMillis : goalMillis;
+            safeMillis = Math.max(safeMillis, caughtUpMillis);
+            goal = logEnd >= sourceEnd ? NONE : sourceEnd;
+            goalMillis = sourceEndMillis;
+        }
+        if (skippedFrom < skippedTo && skippedFrom < logEnd) {
+            LOG.warn(
+                    "Offsets {}-{} of {} are lost: the source deleted them before the link copied them",
+                    skippedFrom,
+                    skippedTo - 1,
+                    name);
+            lostOffsets += skippedTo - skippedFrom;
+            skippedFrom = skippedTo;
+        }
+    }
+
+    long behindMillis(long nowMillis) {
+        return Math.max(0, nowMillis - (caughtUpMillis > 0 ? caughtUpMillis : createdMillis));
+    }
+
+    boolean hasCaughtUpSinceHole() {
+        return caughtUpMillis >= holeMillis;
+    }
+
+    PendingSweep sweep() {
+        return sweep;
+    }
+
+    MirrorProgress with(String problem, String failure) {
+        return new MirrorProgress(
+                sourceEnd, sourceEndMillis, caughtUpMillis, lostOffsets, sweep.remainder() != null, problem, failure);
+    }
+}

@@ -1,0 +1,260 @@
+package io.millrace.mirror.copy;
+
+import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.quota.Throttle;
+import io.millrace.error.FaultException;
+import io.millrace.mirror.copy.PartitionCopy.Need;
+import io.millrace.mirror.copy.PartitionCopy.Request;
+import io.millrace.mirror.source.SourcePartition;
+import io.millrace.mirror.source.SourceReader;
+import io.millrace.mirror.source.SourceReader.EpochQuery;
+import io.millrace.mirror.source.SourceReader.FetchQuery;
+import io.millrace.mirror.source.SourceReader.Reply;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Combines the requests of one link's partitions on this broker, and limits their memory. One thread uses it.
+ *
+ * <p>Each broker of the source has one request in flight. Responses in flight share one half of the link's memory
+ * equally, so that a silent broker takes nothing from the others. Batches that are not stored yet have the other half.
+ */
+final class LinkCopy implements AutoCloseable {
+    private static final int HALF_BYTES = 16 << 20;
+    private static final int MAX_RESPONSE_BYTES = 4 << 20;
+
+    /** Far below the queue of a shard's writer, which the link shares with producers. */
+    private static final int MAX_SENT_BATCHES = 4_000;
+
+    private static final int MAX_PARTITION_BATCHES = 2_000;
+    private static final Duration WAIT = Duration.ofMillis(300);
+
+    /** For a fetch without some of the broker's partitions, which cannot fetch until it has ended. */
+    private static final Duration SHORT_WAIT = Duration.ofMillis(10);
+
+    private final Supplier<SourceReader> readers;
+    private final Throttle throttle;
+    private final Runnable wakeUp;
+
+    /** The source fills a response in this order. A partition that received batches moves to the end. */
+    private final Set<PartitionCopy> copies = new LinkedHashSet<>();
+
+    private final Set<Integer> busyBrokers = new HashSet<>();
+    private @Nullable SourceReader reader;
+    private boolean isLocating;
+    private boolean isReaderBroken;
+
+    private record Part(PartitionCopy copy, Request request) {}
+
+    /**
+     * @param readers throws a {@link FaultException} if the source's file is invalid
+     * @param wakeUp causes a call of {@link #step}; called on any thread
+     */
+    LinkCopy(Supplier<SourceReader> readers, Throttle throttle, Runnable wakeUp) {
+        this.readers = readers;
+        this.throttle = throttle;
+        this.wakeUp = wakeUp;
+    }
+
+    /** Replaces the partitions. */
+    void assign(Collection<PartitionCopy> wanted) {
+        Set<PartitionCopy> kept = new HashSet<>(wanted);
+        copies.stream().filter(copy -> !kept.contains(copy)).forEach(PartitionCopy::restart);
+        copies.retainAll(kept);
+        copies.addAll(wanted);
+    }
+
+    /** Does all that is possible without waiting. Returns the reader that the caller must poll, if there is one. */
+    @Nullable
+    SourceReader step() {
+        if (isReaderBroken) {
+            disconnect();
+        }
+        copies.forEach(PartitionCopy::advance);
+        write();
+        locate();
+        if (reader != null) {
+            request(reader);
+        }
+        return reader;
+    }
+
+    private void write() {
+        int room = MAX_SENT_BATCHES
+                - copies.stream().mapToInt(PartitionCopy::sentBatches).sum();
+        for (PartitionCopy copy : copies) {
+            int before = copy.sentBatches();
+            int batches = Math.min(room, MAX_PARTITION_BATCHES - before);
+            if (batches > 0 && copy.queuedBytes() > 0) {
+                if (!throttle.acquire(copy.queuedBytes(), wakeUp)) {
+                    return;
+                }
+                throttle.charge(copy.write(batches, wakeUp));
+                room -= copy.sentBatches() - before;
+            }
+        }
+    }
+
+    private void locate() {
+        List<PartitionCopy> waiting = isLocating
+                ? List.of()
+                : copies.stream().filter(PartitionCopy::needsLeader).toList();
+        if (waiting.isEmpty()) {
+            return;
+        }
+        try {
+            reader = reader == null ? readers.get() : reader;
+        } catch (FaultException e) {
+            waiting.forEach(copy -> copy.onUnavailable(e.fault().message()));
+            return;
+        }
+        isLocating = true;
+        List<String> topics = waiting.stream()
+                .map(copy -> copy.origin().partition().topic())
+                .distinct()
+                .toList();
+        var unused = reader.cluster(topics).whenComplete((cluster, failure) -> {
+            isLocating = false;
+            if (failure == null) {
+                waiting.forEach(copy -> copy.locate(cluster));
+            } else {
+                waiting.forEach(copy -> copy.onUnavailable(reason(failure)));
+                isReaderBroken = true; // the next one reads the file again
+            }
+        });
+    }
+
+    private void request(SourceReader source) {
+        Map<Integer, List<PartitionCopy>> byBroker = new TreeMap<>();
+        long heldBytes = 0;
+        for (PartitionCopy copy : copies) {
+            heldBytes += copy.heldBytes();
+            int broker = copy.broker();
+            if (broker >= 0) {
+                byBroker.computeIfAbsent(broker, any -> new ArrayList<>()).add(copy);
+            }
+        }
+        boolean hasRoom = heldBytes < HALF_BYTES;
+        byBroker.forEach((broker, led) -> {
+            if (!busyBrokers.contains(broker) && !check(source, broker, led) && hasRoom) {
+                fetch(source, broker, led, Math.min(MAX_RESPONSE_BYTES, HALF_BYTES / byBroker.size()));
+            }
+        });
+    }
+
+    /** Sends a request that must precede a fetch. False: none is needed. */
+    private boolean check(SourceReader source, int broker, List<PartitionCopy> led) {
+        List<Part> epochs = parts(led, Need.EPOCH_END);
+        if (!epochs.isEmpty()) {
+            List<EpochQuery> queries = epochs.stream()
+                    .map(part -> new EpochQuery(
+                            part.request().target(), part.request().lastEpoch()))
+                    .toList();
+            await(
+                    broker,
+                    epochs,
+                    source.epochEnds(broker, queries),
+                    (part, end) -> part.copy().onEpochEnd(part.request(), end));
+            return true;
+        }
+        List<Part> bounds = parts(led, Need.BOUNDS);
+        if (!bounds.isEmpty()) {
+            var targets = bounds.stream().map(part -> part.request().target()).toList();
+            await(
+                    broker,
+                    bounds,
+                    source.bounds(broker, targets),
+                    (part, found) -> part.copy().onBounds(part.request(), found));
+        }
+        return !bounds.isEmpty();
+    }
+
+    private void fetch(SourceReader source, int broker, List<PartitionCopy> led, int shareBytes) {
+        List<Part> parts = parts(led, Need.BATCHES);
+        if (parts.isEmpty()) {
+            return;
+        }
+        int maxBytes = throttle.readBytes(shareBytes);
+        List<FetchQuery> queries = parts.stream()
+                .map(part ->
+                        new FetchQuery(part.request().target(), part.request().offset(), maxBytes))
+                .toList();
+        Duration wait = parts.size() < led.size() ? SHORT_WAIT : WAIT;
+        await(broker, parts, source.fetch(broker, queries, maxBytes, wait), (part, fetched) -> {
+            if (part.copy().onFetched(part.request(), fetched) && copies.remove(part.copy())) {
+                copies.add(part.copy());
+            }
+        });
+    }
+
+    private static List<Part> parts(List<PartitionCopy> led, Need need) {
+        List<Part> parts = new ArrayList<>();
+        for (PartitionCopy copy : led) {
+            Request request = copy.request(need);
+            if (request != null) {
+                parts.add(new Part(copy, request));
+            }
+        }
+        return parts;
+    }
+
+    private <T> void await(
+            int broker,
+            List<Part> parts,
+            CompletableFuture<Map<SourcePartition, Reply<T>>> response,
+            BiConsumer<Part, T> onValue) {
+        busyBrokers.add(broker);
+        var unused = response.thenAccept(replies -> parts.forEach(part -> deliver(part, replies, onValue)))
+                .whenComplete((nothing, failure) -> {
+                    busyBrokers.remove(broker);
+                    if (failure != null) {
+                        parts.forEach(part -> part.copy().onRefused(part.request(), reason(failure)));
+                    }
+                });
+    }
+
+    private static <T> void deliver(Part part, Map<SourcePartition, Reply<T>> replies, BiConsumer<Part, T> onValue) {
+        Reply<T> reply = replies.get(part.request().target().partition());
+        if (reply instanceof Reply.Value<T> found) {
+            onValue.accept(part, found.value());
+        } else if (reply instanceof Reply.Refused<T> refused) {
+            part.copy().onRefused(part.request(), refused.reason());
+        } else if (reply instanceof Reply.OutOfRange<T>) {
+            part.copy().onOutOfRange(part.request());
+        } else {
+            part.copy().end(part.request()); // a source that throttles omits partitions
+        }
+    }
+
+    private static String reason(Throwable failure) {
+        return Waiting.faultOf(failure, "").message();
+    }
+
+    private void disconnect() {
+        if (reader != null) {
+            reader.close();
+            reader = null;
+        }
+        copies.forEach(PartitionCopy::restart);
+        busyBrokers.clear();
+        isLocating = false;
+        isReaderBroken = false;
+    }
+
+    @Override
+    public void close() {
+        disconnect();
+        throttle.release();
+    }
+}

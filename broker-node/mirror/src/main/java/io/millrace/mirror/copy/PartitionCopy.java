@@ -1,0 +1,355 @@
+package io.millrace.mirror.copy;
+
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
+import io.millrace.mirror.copy.CommittedBatches.Batch;
+import io.millrace.mirror.source.EpochEnd;
+import io.millrace.mirror.source.MirrorSource.Bounds;
+import io.millrace.mirror.source.SourceCluster;
+import io.millrace.mirror.source.SourceReader.Fetched;
+import io.millrace.mirror.source.SourceReader.Target;
+import io.millrace.mirror.source.SourceTopic.Leader;
+import io.millrace.replication.state.mirror.MirrorProgress;
+import io.millrace.time.Time;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what one partition requests from its source, and what it stores. It never waits. Thread safe.
+ *
+ * <p>The log end is the only checkpoint: after a failed write the copy waits for the writes in flight, and starts again
+ * there. It fetches only in a leader epoch in which it has checked that the source's log continues the local one.
+ */
+final class PartitionCopy {
+    private static final long MIN_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** A shorter problem, such as an election, is not reported. */
+    private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** By this time a broker of the source that was replaced as leader has noticed it. */
+    private static final long DEPOSED_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final long MAX_HELD_BYTES = 8 << 20;
+
+    enum Need {
+        EPOCH_END,
+        BOUNDS,
+        BATCHES
+    }
+
+    /** What the partition needs from a broker of the source. The response counts only for the same instance. */
+    record Request(Target target, long offset, int lastEpoch) {}
+
+    /** A divergence that a deposed leader would report as well. */
+    private record Suspicion(String reason, int epoch, long sinceNanos) {}
+
+    private final PartitionOrigin origin;
+    private final MirroredLog log;
+    private final int maxBatchBytes;
+    private final Time time;
+    private final PartitionWrites writes;
+    private final CopyProgress progress;
+
+    private boolean isStarted;
+    private Need need = Need.EPOCH_END;
+    private @Nullable Leader leader;
+    private @Nullable Request inFlight;
+    private long sourceStart;
+
+    /** Where the next fetch begins if the source's log starts above the local end. */
+    private long resumeAt;
+
+    /** How the logs diverged, unless the source has deleted all that was copied. */
+    private @Nullable String mismatch;
+
+    private @Nullable Suspicion suspicion;
+    private @Nullable String noSpace;
+    private String failure;
+    private String problem = "";
+    private long problemNanos;
+    private long retryNanos;
+
+    /** @param name of the local partition, for the log */
+    PartitionCopy(
+            String name, PartitionOrigin origin, MirroredLog log, MirrorProgress stored, int maxBatchBytes, Time time) {
+        this.origin = origin;
+        this.log = log;
+        this.maxBatchBytes = maxBatchBytes;
+        this.time = time;
+        MirroredLog.State state = log.state();
+        this.writes = new PartitionWrites(log);
+        this.progress = new CopyProgress(name, stored, state, log.tombstoneMillis(), time.millis());
+        this.failure = stored.failure();
+        this.retryNanos = time.nanos();
+        writes.start(state);
+    }
+
+    PartitionOrigin origin() {
+        return origin;
+    }
+
+    /** Takes the results of writes, and starts again after a failure. */
+    synchronized void advance() {
+        long before = writes.storedEnd();
+        Fault fault = writes.settle();
+        if (fault != null && isStarted) {
+            restart();
+            retryLater(fault.message());
+        } else if (isStarted && writes.storedEnd() > before) {
+            problem = "";
+        }
+        if (!isStarted && writes.isIdle() && isDue()) {
+            start();
+        }
+        progress.stored(writes.storedEnd());
+        if (isStarted && failure.isEmpty()) {
+            writes.trimTo(sourceStart);
+        }
+    }
+
+    private void start() {
+        try {
+            writes.start(log.state());
+            isStarted = true;
+            noSpace = null;
+            log.requireSpace();
+        } catch (FaultException e) {
+            if (isStarted) {
+                noSpace = e.fault().message();
+            } else {
+                retryLater(e.fault().message());
+            }
+        }
+    }
+
+    /** Discards the request in flight, and all batches that have not been passed to the log. */
+    synchronized void restart() {
+        isStarted = false;
+        leader = null;
+        inFlight = null;
+        writes.discard();
+    }
+
+    private boolean isDue() {
+        return failure.isEmpty() && time.nanos() - retryNanos >= 0;
+    }
+
+    synchronized boolean needsLeader() {
+        return isStarted && leader == null && isDue();
+    }
+
+    /** Takes the leader from new metadata, if the partition is waiting for it. */
+    synchronized void locate(SourceCluster cluster) {
+        if (!needsLeader()) {
+            return;
+        }
+        Leader found;
+        try {
+            found = origin.leader(cluster);
+        } catch (FaultException e) {
+            retryLater(e.fault().message());
+            return;
+        }
+        if (suspicion != null && found.epoch() <= suspicion.epoch()) {
+            if (time.nanos() - suspicion.sinceNanos() > DEPOSED_NANOS) {
+                failure = suspicion.reason();
+            } else {
+                retryLater("The source's log may have " + suspicion.reason() + ".");
+            }
+            return;
+        }
+        suspicion = null;
+        mismatch = null;
+        resumeAt = 0;
+        leader = found;
+        need = writes.lastEpoch() < 0 || found.epoch() < 0 ? afterCheck() : Need.EPOCH_END;
+    }
+
+    /** Without space the partition still follows the source's log start, which may free some. */
+    private Need afterCheck() {
+        return noSpace == null ? Need.BATCHES : Need.BOUNDS;
+    }
+
+    /** Returns the source's broker that leads the partition; -1: the partition has nothing to request. */
+    synchronized int broker() {
+        return leader == null || !failure.isEmpty() ? -1 : leader.broker();
+    }
+
+    /** Returns null if the partition cannot make a request now. */
+    synchronized @Nullable Need need() {
+        boolean hasRoom = need == Need.BATCHES
+                ? writes.queuedBytes() == 0 && writes.heldBytes() < MAX_HELD_BYTES
+                : writes.isIdle();
+        return broker() >= 0 && inFlight == null && hasRoom ? need : null;
+    }
+
+    /** Returns the next request, if it is of this kind. */
+    synchronized @Nullable Request request(Need kind) {
+        if (leader == null || need() != kind) {
+            return null;
+        }
+        inFlight = new Request(origin.target(leader), Math.max(resumeAt, writes.end()), writes.lastEpoch());
+        return inFlight;
+    }
+
+    /** Ends a request, and returns whether its response counts. */
+    @SuppressWarnings("ReferenceEquality") // an equal request may have been discarded
+    synchronized boolean end(Request request) {
+        if (request != inFlight) {
+            return false;
+        }
+        inFlight = null;
+        return true;
+    }
+
+    synchronized void onEpochEnd(Request request, EpochEnd end) {
+        if (end(request)) {
+            mismatch = end.divergence(writes.lastEpoch(), writes.end());
+            need = mismatch == null ? afterCheck() : Need.BOUNDS;
+        }
+    }
+
+    synchronized void onOutOfRange(Request request) {
+        if (end(request)) {
+            need = Need.BOUNDS;
+        }
+    }
+
+    synchronized void onBounds(Request request, Bounds bounds) {
+        if (!end(request)) {
+            return;
+        }
+        long end = writes.end();
+        if (bounds.logStart() < end && (mismatch != null || bounds.logEnd() < end)) {
+            diverged(mismatch == null ? EpochEnd.onlyHere(bounds.logEnd(), end) : mismatch, request);
+            return;
+        }
+        progress.seen(bounds.logEnd(), time.millis());
+        if (noSpace != null) {
+            sourceStart = bounds.logStart();
+            writes.trimTo(sourceStart);
+            restart();
+            retryLater(noSpace);
+        } else if (bounds.logStart() > request.offset() || mismatch != null) {
+            mismatch = null;
+            resumeAt = bounds.logStart();
+            need = Need.BATCHES;
+        } else {
+            retryLater("The source refuses to read at offset " + request.offset() + ".");
+        }
+    }
+
+    /** The same topic cannot lose records without a new leader epoch, but a deposed leader may lack them. */
+    private void diverged(String reason, Request request) {
+        int epoch = request.target().leaderEpoch();
+        if (origin.topicId() != null && epoch <= writes.lastEpoch()) {
+            suspicion = new Suspicion(reason, epoch, time.nanos());
+            retryLater("The source's log may have " + reason + ".");
+        } else {
+            failure = reason;
+        }
+    }
+
+    /** Returns whether the response had batches. */
+    synchronized boolean onFetched(Request request, Fetched fetched) {
+        if (!end(request)) {
+            return false;
+        }
+        long end = writes.end();
+        Bounds bounds = fetched.bounds();
+        CommittedBatches read = CommittedBatches.of(fetched, request.offset(), end, maxBatchBytes);
+        read.batches().forEach(writes::add);
+        if (writes.end() == end && request.offset() > end && bounds.logEnd() == request.offset()) {
+            // The source is empty. Its next batch has at least its present epoch.
+            writes.add(Batch.gap(
+                    request.offset() - 1,
+                    request.offset() - 1,
+                    Math.max(0, request.target().leaderEpoch())));
+        }
+        if (writes.end() > end && request.offset() > end) {
+            progress.skipped(end, request.offset());
+        }
+        if (read.hasHoles()) {
+            progress.passedHole(writes.end(), log.tombstoneMillis(), time.millis());
+        }
+        progress.seen(bounds.logEnd(), time.millis());
+        sourceStart = Math.max(sourceStart, bounds.logStart());
+        CommittedBatches.Defect defect = read.defect();
+        if (defect == null) {
+            problem = writes.isIdle() ? "" : problem;
+        } else if (defect.isPermanent()) {
+            failure = defect.reason();
+        } else {
+            retryLater(defect.reason());
+        }
+        return writes.end() > end;
+    }
+
+    synchronized void onRefused(Request request, String reason) {
+        if (end(request)) {
+            retryLater(reason);
+        }
+    }
+
+    /** Reports that the source's metadata cannot be read. */
+    synchronized void onUnavailable(String reason) {
+        if (needsLeader()) {
+            retryLater(reason);
+        }
+    }
+
+    /** Continues after a pause, with new metadata and a new check of the epoch. */
+    private void retryLater(String reason) {
+        long now = time.nanos();
+        if (problem.isEmpty()) {
+            problemNanos = now;
+        }
+        problem = reason;
+        leader = null;
+        retryNanos = now + Math.min(MAX_BACKOFF_NANOS, MIN_BACKOFF_NANOS + (now - problemNanos) / 2);
+    }
+
+    /** As {@link PartitionWrites#send}. */
+    synchronized long write(int maxBatches, Runnable onResult) {
+        return writes.send(maxBatches, onResult);
+    }
+
+    synchronized long queuedBytes() {
+        return writes.queuedBytes();
+    }
+
+    synchronized long heldBytes() {
+        return writes.heldBytes();
+    }
+
+    synchronized int sentBatches() {
+        return writes.sentBatches();
+    }
+
+    synchronized long storedBytes() {
+        return writes.storedBytes();
+    }
+
+    synchronized long logEnd() {
+        return writes.storedEnd();
+    }
+
+    synchronized long behindMillis() {
+        return progress.behindMillis(time.millis());
+    }
+
+    PendingSweep sweep() {
+        return progress.sweep();
+    }
+
+    /** Whether the copy is running, and has caught up since a sweep became necessary. */
+    synchronized boolean isCaughtUpForSweep() {
+        return broker() >= 0 && progress.hasCaughtUpSinceHole();
+    }
+
+    synchronized MirrorProgress progress() {
+        boolean isReported = failure.isEmpty() && time.nanos() - problemNanos >= REPORT_NANOS;
+        return progress.with(isReported ? problem : "", failure);
+    }
+}

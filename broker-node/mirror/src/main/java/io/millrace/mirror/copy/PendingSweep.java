@@ -1,0 +1,31 @@
+package io.millrace.mirror.copy;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a compacted partition may have missed a tombstone, and how far the sweep that repairs it has come. Thread safe.
+ */
+final class PendingSweep {
+    private @Nullable Remainder remainder;
+
+    /** The offsets from {@code next} to below {@code end} may have records that the source has deleted. */
+    record Remainder(long next, long end) {}
+
+    /** Requires a new sweep of all offsets below {@code end}. */
+    synchronized void require(long end) {
+        remainder = new Remainder(0, remainder == null ? end : Math.max(end, remainder.end()));
+    }
+
+    /** Returns null if no sweep is needed. */
+    synchronized @Nullable Remainder remainder() {
+        return remainder;
+    }
+
+    /** Records a step of the sweep, unless a new sweep has been required since the step began. */
+    @SuppressWarnings("ReferenceEquality") // a new sweep may have the same offsets
+    synchronized void advance(Remainder begun, long next) {
+        if (remainder == begun) {
+            remainder = next < begun.end() ? new Remainder(next, begun.end()) : null;
+        }
+    }
+}

@@ -1,0 +1,184 @@
+package io.millrace.mirror.copy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.replication.state.mirror.MirrorProgress;
+import java.time.Duration;
+import java.util.Random;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class PartitionCopyTest {
+    private final CopyRig rig = new CopyRig(new Random(1), 2);
+    private final SimulatedPartition source = rig.source.partitions.get(0);
+    private final SimulatedPartition other = rig.source.partitions.get(1);
+    private final SimulatedLog log = rig.logs.get(0);
+
+    private MirrorProgress run() {
+        rig.run(Duration.ofSeconds(5));
+        return rig.copies.get(0).progress();
+    }
+
+    @Test
+    void aNewPartitionStartsWhereAnEmptySourceStartsAndHasLostNothing() {
+        source.produce(5);
+        source.trim(5);
+
+        assertThat(run().lostOffsets()).isZero();
+        assertThat(log.state()).isEqualTo(new MirroredLog.State(5, 5, 0));
+    }
+
+    @Test
+    void offsetsThatRetentionDeletedFirstAreCountedOnce() {
+        source.produce(2);
+        run();
+        source.produce(4);
+        source.produce(4);
+        source.trim(8);
+        log.failurePercent = 70;
+        run();
+        log.failurePercent = 0;
+
+        assertThat(run().lostOffsets()).isEqualTo(6);
+        assertThat(log.readable()).containsOnlyKeys(8L, 9L);
+    }
+
+    @Test
+    void aTruncatedSourceFailsThePartitionEvenIfItHasGrownAgain() {
+        source.produce(3);
+        run();
+        assertThat(source.electUnclean(new Random(1))).isTrue();
+        source.produce(9);
+        other.produce(1);
+
+        assertThat(run().failure()).isEqualTo("diverged: offsets 0-2 are only here");
+        assertThat(log.readable()).containsOnlyKeys(0L, 1L, 2L);
+        assertThat(rig.logs.get(1).end).isEqualTo(1);
+    }
+
+    @Test
+    void aShorterLogInTheSameEpochMayBeThatOfADeposedLeader() {
+        source.produce(3);
+        run();
+        source.end = 2;
+        assertThat(run().failure()).isEmpty();
+
+        source.end = 3;
+        source.elect(1);
+        source.produce(1);
+
+        assertThat(run().problem()).isEmpty();
+        assertThat(log.end).isEqualTo(4);
+    }
+
+    @Test
+    void aShorterLogInTheSameEpochFailsThePartitionIfNoElectionFollows() {
+        source.produce(3);
+        run();
+        source.end = 2;
+        run();
+        source.produce(5);
+        rig.run(Duration.ofSeconds(30));
+
+        assertThat(run().failure()).isEqualTo("diverged: offsets 2-2 are only here");
+    }
+
+    @Test
+    void nothingIsCopiedFromATopicThatWasCreatedAgain() {
+        run();
+        rig.source.topicId = new UUID(0, 2);
+        source.produce(3);
+
+        assertThat(run().problem()).contains("deleted and created again");
+        assertThat(log.end).isZero();
+    }
+
+    @Test
+    void aSilentBrokerDelaysOnlyItsOwnPartitions() {
+        other.elect(1);
+        rig.source.silentBroker = 0;
+        source.produce(1);
+        other.produce(1);
+        run();
+
+        assertThat(rig.logs.get(1).end).isEqualTo(1);
+        assertThat(rig.copies.get(0).behindMillis()).isGreaterThanOrEqualTo(5_000);
+        assertThat(rig.copies.get(1).behindMillis()).isLessThan(500);
+    }
+
+    @Test
+    void aBacklogDoesNotStarveThePartitionsAfterIt() {
+        rig.source.maxResponseBytes = 1;
+        for (int i = 0; i < 1_000; i++) {
+            source.produce(1);
+        }
+        other.produce(1);
+        rig.run(Duration.ofMillis(500));
+
+        assertThat(rig.logs.get(1).end).isEqualTo(1);
+    }
+
+    @Test
+    void aFullDiskSuspendsTheCopyButNotItsTrims() {
+        source.produce(4);
+        run();
+        log.isFull = true;
+        source.produce(4);
+        run();
+        source.trim(3);
+
+        assertThat(run().problem()).isEqualTo("full");
+        assertThat(log.state()).isEqualTo(new MirroredLog.State(3, 4, 0));
+        log.isFull = false;
+        assertThat(run().problem()).isEmpty();
+        assertThat(log.end).isEqualTo(8);
+    }
+
+    @Test
+    void aBatchAboveTheLimitFailsThePartitionAfterThoseBeforeIt() {
+        source.produce(1);
+        source.produce(CopyRig.MAX_BATCH_BYTES / 10);
+
+        assertThat(run().failure()).contains("offset 1", "limits.max-batch-bytes");
+        assertThat(log.end).isEqualTo(1);
+    }
+
+    @Test
+    void onlyALateCopyThatPassesAHoleNeedsASweep() {
+        log.tombstoneMillis = 20_000;
+        source.produce(2);
+        run();
+        produceHole();
+        assertThat(run().needsSweep()).isFalse();
+
+        rig.time.advance(Duration.ofSeconds(11));
+        source.produce(2);
+        assertThat(run().needsSweep()).isFalse();
+
+        rig.source.lossPercent = 100;
+        rig.run(Duration.ofSeconds(11));
+        produceHole();
+        rig.source.lossPercent = 0;
+        assertThat(run().needsSweep()).isTrue();
+    }
+
+    @Test
+    void aNewLeaderSweepsIfTheStoredProgressIsOld() {
+        log.tombstoneMillis = 20_000;
+        source.produce(2);
+        run();
+        rig.storeProgress();
+        rig.changeLeader();
+        assertThat(run().needsSweep()).isFalse();
+
+        rig.time.advance(Duration.ofSeconds(11));
+        rig.changeLeader();
+
+        assertThat(run().needsSweep()).isTrue();
+    }
+
+    private void produceHole() {
+        source.end++;
+        source.produce(1);
+    }
+}

@@ -1,0 +1,162 @@
+package io.millrace.mirror.copy;
+
+import io.millrace.mirror.copy.CommittedBatches.Batch;
+import io.millrace.mirror.source.EpochEnd;
+import io.millrace.mirror.source.MirrorSource.Bounds;
+import io.millrace.mirror.source.SourceReader.Aborted;
+import io.millrace.mirror.source.SourceReader.Fetched;
+import io.millrace.mirror.source.SourceReader.Reply;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** A partition of a source, with the behavior of Kafka's log. Every value is unique. */
+final class SimulatedPartition {
+    private record Transaction(long producer, long first, long marker, boolean commits) {}
+
+    private final List<Batch> batches = new ArrayList<>();
+    private final TreeMap<Integer, Long> epochStarts = new TreeMap<>(Map.of(0, 0L));
+    private final Map<Long, Long> open = new HashMap<>();
+    private final List<Transaction> ended = new ArrayList<>();
+    private int written;
+    long start;
+    long end;
+    int epoch;
+    int broker;
+
+    /** The committed values, also those that were compacted or trimmed. */
+    final NavigableMap<Long, String> history = new TreeMap<>();
+
+    void produce(int records) {
+        history.putAll(TestBatches.values(List.of(add(TestBatches.plain(end, epoch, values(records))))));
+    }
+
+    void produce(long producer, int records) {
+        open.putIfAbsent(producer, end);
+        add(TestBatches.inTransaction(end, epoch, producer, values(records)));
+    }
+
+    private String[] values(int count) {
+        return Stream.generate(() -> "value " + written++).limit(count).toArray(String[]::new);
+    }
+
+    private Batch add(Batch batch) {
+        batches.add(batch);
+        end = batch.header().lastOffset() + 1;
+        return batch;
+    }
+
+    void endTransaction(long producer, boolean commits) {
+        Long first = open.remove(producer);
+        if (first != null) {
+            if (commits) {
+                history.putAll(TestBatches.values(batches.stream()
+                        .filter(one -> one.header().producerId() == producer
+                                && one.header().baseOffset() >= first)
+                        .toList()));
+            }
+            ended.add(new Transaction(producer, first, end, commits));
+            add(TestBatches.marker(end, epoch, producer, commits));
+        }
+    }
+
+    long stableEnd() {
+        return Math.max(start, open.values().stream().reduce(end, Math::min));
+    }
+
+    void elect(int leader) {
+        broker = leader;
+        epochStarts.values().removeIf(first -> first >= end);
+        epochStarts.put(++epoch, end);
+    }
+
+    /** Elects a replica that lacks some batches. Returns false if that would reopen a transaction. */
+    boolean electUnclean(Random random) {
+        long cut = batches.isEmpty()
+                ? -1
+                : batches.get(random.nextInt(batches.size())).header().baseOffset();
+        if (cut < start
+                || !open.isEmpty()
+                || ended.stream().anyMatch(one -> one.first() < cut && cut <= one.marker())) {
+            return false;
+        }
+        batches.removeIf(batch -> batch.header().baseOffset() >= cut);
+        ended.removeIf(one -> one.first() >= cut);
+        history.tailMap(cut).clear();
+        end = cut;
+        elect(1 - broker);
+        produce(1);
+        return true;
+    }
+
+    void trim(long offset) {
+        start = offset;
+        batches.removeIf(batch -> batch.header().lastOffset() < offset);
+        int first = epochStarts.entrySet().stream()
+                .filter(entry -> entry.getValue() <= offset)
+                .mapToInt(Map.Entry::getKey)
+                .max()
+                .orElseThrow();
+        epochStarts.headMap(first).clear();
+        epochStarts.put(first, offset);
+    }
+
+    /** Removes some stable records. The last stable batch remains, even without records. */
+    void compact(Random random) {
+        long stable = stableEnd();
+        batches.replaceAll(batch ->
+                batch.header().lastOffset() >= stable || batch.header().isControl() || random.nextInt(4) > 0
+                        ? batch
+                        : TestBatches.compacted(
+                                batch, delta -> (delta + batch.header().baseOffset() + end) % 2 == 0));
+        batches.removeIf(
+                batch -> batch.header().recordCount() == 0 && batch.header().lastOffset() + 1 < stable);
+    }
+
+    /** Returns the committed values that the log has now. */
+    NavigableMap<Long, String> readable() {
+        NavigableMap<Long, String> values = TestBatches.values(batches);
+        values.headMap(start).clear();
+        values.keySet().retainAll(history.keySet());
+        return values;
+    }
+
+    Bounds bounds() {
+        return new Bounds(start, stableEnd(), end);
+    }
+
+    EpochEnd epochEnd(int wanted) {
+        Map.Entry<Integer, Long> next = epochStarts.higherEntry(wanted);
+        if (next == null) {
+            return wanted == epoch ? new EpochEnd(epoch, end) : new EpochEnd(-1, -1);
+        }
+        Integer floor = epochStarts.floorKey(wanted);
+        return new EpochEnd(floor == null ? wanted : floor, next.getValue());
+    }
+
+    /** @param isFirst whether the first batch is returned even if it exceeds the limit */
+    Reply<Fetched> fetch(long offset, int maxBytes, boolean isFirst) {
+        if (offset < start || offset > end) {
+            return new Reply.OutOfRange<>();
+        }
+        long stable = stableEnd();
+        List<Batch> found = batches.stream()
+                .filter(one ->
+                        one.header().lastOffset() >= offset && one.header().lastOffset() < stable)
+                .toList();
+        ByteBuffer bytes = TestBatches.joined(found);
+        int least = isFirst && !found.isEmpty() ? found.get(0).bytes().remaining() : 0;
+        List<Aborted> aborted = ended.stream()
+                .filter(one -> !one.commits() && one.marker() >= offset)
+                .map(one -> new Aborted(one.producer(), one.first()))
+                .toList();
+        return new Reply.Value<>(
+                new Fetched(bytes.limit(Math.min(bytes.limit(), Math.max(least, maxBytes))), aborted, bounds()));
+    }
+}
