@@ -293,7 +293,8 @@ final class GroupAllotment implements PartitionSource {
         }
         share.state = State.READING;
         share.committed = new Mark(known.position(), known.metadata());
-        handling.open(partition, Progress.parse(known.position(), known.metadata()), claimed.position());
+        Progress progress = Progress.parse(known.position(), known.metadata()).within(claimed.logEnd());
+        handling.open(partition, progress, claimed.position());
         consumer.take(group, partition, claimed);
     }
 

@@ -96,6 +96,14 @@ public record Progress(long position, long end, List<Long> unfinished) {
         return of(position, at, unfinished);
     }
 
+    /**
+     * Returns this progress if the log has all its offsets, else only the position. A mirror may lack records that were
+     * finished at its source, and after a failover new records take their offsets.
+     */
+    public Progress within(long logEnd) {
+        return end <= logEnd ? this : at(position);
+    }
+
     static Progress of(long position, long end, Collection<Long> unfinished) {
         return new Progress(position, end, List.copyOf(unfinished));
     }

@@ -35,6 +35,14 @@ class ProgressTest {
     }
 
     @Test
+    void countsNoOffsetBeyondTheLogEndAsFinished() {
+        Progress progress = Progress.of(7, 12, List.of(7L, 9L));
+
+        assertThat(progress.within(12)).isEqualTo(progress);
+        assertThat(progress.within(11)).isEqualTo(Progress.at(7));
+    }
+
+    @Test
     void needsNoTextWhereNothingIsFinishedAhead() {
         assertThat(Progress.at(7).text(4096)).isEmpty();
         assertThat(Progress.parse(7, "")).isEqualTo(Progress.at(7));
