@@ -4,6 +4,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicConfig;
+import io.millrace.broker.metadata.link.TopicMode;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
@@ -264,17 +265,28 @@ public record Appends(
     /**
      * Replaces the partition id in a shard's fault by the partition's name, since a shard does not know topic names.
      */
-    private static <T> CompletableFuture<T> named(CompletableFuture<T> appended, List<Place> places) {
+    private <T> CompletableFuture<T> named(CompletableFuture<T> appended, List<Place> places) {
         return appended.exceptionally(failure -> {
             Fault fault = Waiting.faultOf(failure, places.get(0).resource());
-            String resource = places.stream()
+            Fault named = places.stream()
                     .filter(place -> fault.resource().equals("partition/" + place.id()))
                     .findFirst()
-                    .map(Place::resource)
-                    .orElse(fault.resource());
-            throw new FaultException(
-                    new Fault(fault.code(), fault.message(), resource, fault.effect(), fault.detail()), failure);
+                    .map(place -> forClient(fault, place))
+                    .orElse(fault);
+            throw new FaultException(named, failure);
         });
+    }
+
+    /**
+     * Only the shard refuses writes to a read-only topic or mirror, because it still acknowledges the retry of a stored
+     * batch. The client must retry if the metadata disagrees with the shard, as it does during a promotion.
+     */
+    private Fault forClient(Fault fault, Place place) {
+        TopicMode mode = Partitions.asOf(partitions.image(), place.topic()).mode();
+        return fault.code() == ErrorCode.READ_ONLY_TOPIC && !mode.readOnly() && !mode.isMirrored()
+                ? Fault.of(
+                        ErrorCode.TOPIC_NOT_READY, place.resource(), "The topic's write mode is changing. Try again.")
+                : new Fault(fault.code(), fault.message(), place.resource(), fault.effect(), fault.detail());
     }
 
     private NewBatch checked(Received received) {

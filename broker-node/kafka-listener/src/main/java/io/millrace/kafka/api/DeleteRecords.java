@@ -107,6 +107,7 @@ record DeleteRecords(KafkaCore core) implements Api.Handler<DeleteRecordsRequest
         return failed(
                 switch (fault.code()) {
                     case INVALID_REQUEST -> KafkaError.OFFSET_OUT_OF_RANGE; // a negative offset
+                    case READ_ONLY_TOPIC -> KafkaError.POLICY_VIOLATION;
                     case DEADLINE_EXCEEDED -> KafkaError.REQUEST_TIMED_OUT;
                     default -> ErrorTable.code(fault.code(), ErrorTable.Family.READ, false);
                 });
