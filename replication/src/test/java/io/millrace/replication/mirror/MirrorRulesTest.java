@@ -21,7 +21,6 @@ class MirrorRulesTest {
             quoteCharacter = '"',
             value = {
                 "no batch follows a change of mode | APPLY | write/EntryAssembler | modeEntry = sequencer.entry(); | ;",
-                "no marker follows a change of base | APPLY | write/EntryAssembler | command.command() instanceof WriteMarkers; | false;",
                 "version of the link | COPY | state/mode/WriteState | version == linkVersion | true",
                 "expected end | COPY | state/sequence/Sequencer | mismatch != null | false",
                 "epoch below the base | APPLY | state/sequence/Sequencer | epoch >= partition.epochBase() | false",
@@ -44,7 +43,7 @@ class MirrorRulesTest {
             while (!mutant.failure(MirrorModel.class, seed).startsWith(violation)) {
                 assertThat(++seed).as("seeds that pass without the rule").isLessThan(MAX_SEEDS);
             }
-            System.out.println("mirror: without the rule '" + rule + "', seed " + seed + " fails");
+            System.out.println("Without the rule '" + rule + "', seed " + seed + " fails");
             assertThat(MirrorModel.failure(seed)).isEmpty();
         }
     }

@@ -214,6 +214,18 @@ class WriteModeTest {
     }
 
     @Test
+    void aMarkerWaitsForAChangeOfTheEpochBase() {
+        append(new NewBatch(P1, TestBatches.transactional(8, 0, 0, "k", "v"), NewBatch.ANY_END)
+                        .in(new TransactionTag("t", 1)))
+                .join();
+        var unused = shard.shard.execute(mode(P1, READ_ONLY, 1, false), 0);
+        shard.propose();
+        shard.execute(new WriteMarkers(8, 1, true, List.of(P1)));
+
+        assertThat(shard.shard.epochs(P1)).containsExactly(new EpochStart(1, 0), new EpochStart(BASE + 1, 1));
+    }
+
+    @Test
     void onlyTheLinkDeletesTheRecordsOfAMirror() {
         shard.shard.starts().limitBy(topic -> new Retention(1_000, 1, 0, 0));
         copyTenRecords();
