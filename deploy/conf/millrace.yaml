@@ -125,6 +125,10 @@ data-directory: /var/lib/millrace
 # How far back a restore can go. Deleted records stay in the object store for this time.
 #backup.retention: 7d
 
+# Directory with a Kafka client properties file, NAME.properties, for each cluster that links may copy from.
+# All brokers need the same files. Empty means that no link can be created.
+#mirror.sources:
+
 # Maximum size of a batch or message, except for AMQP. It is also the upper limit of the topic setting
 # max.batch.bytes.
 #limits.max-batch-bytes: 16MiB
