@@ -16,6 +16,7 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.millrace.broker.name.Namespace;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.ShardListener;
 import io.millrace.replication.shard.Shard;
@@ -70,8 +71,20 @@ public final class Metrics implements AutoCloseable {
      *
      */
     public record Labelled(Map<String, String> labels, double value) {
+        /** Kubernetes adds its own label {@code namespace}. */
+        public static final String NAMESPACE = "millrace_namespace";
+
         public Labelled {
             labels = Map.copyOf(labels);
+        }
+
+        /** Returns a value of something in a namespace. Series of the default namespace have no label for it. */
+        public static Labelled in(Namespace namespace, Map<String, String> labels, double value) {
+            Map<String, String> all = new HashMap<>(labels);
+            if (!namespace.isDefault()) {
+                all.put(NAMESPACE, namespace.name());
+            }
+            return new Labelled(all, value);
         }
     }
 

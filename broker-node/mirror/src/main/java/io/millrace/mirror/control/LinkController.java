@@ -17,6 +17,7 @@ import io.millrace.v1.PromoteTopicsRequest;
 import io.millrace.v1.PromoteTopicsResponse;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,8 @@ public final class LinkController implements AutoCloseable {
     private static final Duration TICK = Duration.ofMillis(250);
     private static final Duration METRICS_INTERVAL = Duration.ofSeconds(5);
     private static final Duration FIRST_ROUND_PATIENCE = Duration.ofSeconds(3);
+
+    private static final int MAX_TOPIC_SERIES = 1_000;
 
     /** A promotion occupies a thread for calls between brokers for many seconds. */
     private static final int MAX_PROMOTIONS = 4;
@@ -145,14 +148,17 @@ public final class LinkController implements AutoCloseable {
             LinkReport report = report(worker, promoted);
             for (Topic topic : promoted) {
                 Map<String, String> labels = Map.of("link", name, "topic", topic.name());
-                late.add(new Metrics.Labelled(labels, (double) report.lateOffsets(topic)));
+                late.add(Metrics.Labelled.in(topic.namespace(), labels, (double) report.lateOffsets(topic)));
             }
             if (promoted.size() < all.size() && !worker.link().groups().isEmpty()) {
                 long ageMillis = Math.max(0, report.nowMillis() - report.view().positionsMillis());
-                ages.add(new Metrics.Labelled(Map.of("link", name), ageMillis / 1_000.0));
+                ages.add(Metrics.Labelled.in(worker.link().namespace(), Map.of("link", name), ageMillis / 1_000.0));
             }
         });
-        lateRecords.accept(late);
+        lateRecords.accept(late.stream()
+                .sorted(Comparator.comparingDouble(Metrics.Labelled::value).reversed())
+                .limit(MAX_TOPIC_SERIES)
+                .toList());
         positionsAges.accept(ages);
     }
 

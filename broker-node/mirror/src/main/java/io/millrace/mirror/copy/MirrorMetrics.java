@@ -85,7 +85,7 @@ final class MirrorMetrics {
         totals.labels.put("link", partition.link().name());
         totals.labels.put("topic", partition.topic().name());
         if (!partition.link().namespace().isDefault()) {
-            totals.labels.put("millrace_namespace", partition.link().namespace().name());
+            totals.labels.put(Labelled.NAMESPACE, partition.link().namespace().name());
         }
         Totals before = topics.get(partition.topic().id());
         if (before != null) {

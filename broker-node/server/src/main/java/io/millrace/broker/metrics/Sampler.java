@@ -35,7 +35,6 @@ public final class Sampler {
     private static final Logger LOG = LoggerFactory.getLogger(Sampler.class);
 
     private static final int MAX_OF_A_KIND = 1_000;
-    private static final String NAMESPACE_LABEL = "millrace_namespace";
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /**
@@ -184,7 +183,7 @@ public final class Sampler {
 
     private static List<Labelled> ofGroups(List<TopicLag> some, ToDoubleFunction<TopicLag> value) {
         return some.stream()
-                .map(one -> labelled(
+                .map(one -> Labelled.in(
                         one.group().namespace(),
                         Map.of("group", one.group().name(), "topic", one.topic()),
                         value.applyAsDouble(one)))
@@ -193,25 +192,16 @@ public final class Sampler {
 
     private static List<Labelled> ofTopics(List<TopicSizes.Size> some, ToDoubleFunction<TopicSizes.Size> value) {
         return some.stream()
-                .map(one -> labelled(
+                .map(one -> Labelled.in(
                         one.topic().namespace(), Map.of("topic", one.topic().name()), value.applyAsDouble(one)))
                 .toList();
     }
 
     private static List<Labelled> ofQueues(List<QueueSizes.Size> some, ToDoubleFunction<QueueSizes.Size> value) {
         return some.stream()
-                .map(one -> labelled(
+                .map(one -> Labelled.in(
                         one.queue().namespace(), Map.of("queue", one.queue().name()), value.applyAsDouble(one)))
                 .toList();
-    }
-
-    /** Series of the default namespace have no label for it. Kubernetes adds its own label {@code namespace}. */
-    private static Labelled labelled(Namespace namespace, Map<String, String> labels, double value) {
-        Map<String, String> all = new HashMap<>(labels);
-        if (!namespace.isDefault()) {
-            all.put(NAMESPACE_LABEL, namespace.name());
-        }
-        return new Labelled(all, value);
     }
 
     private Map<Name, Double> figures(long now) {
@@ -243,7 +233,7 @@ public final class Sampler {
     private void addLinks(Map<Name, Double> figures, String figure, BinaryOperator<Double> combine) {
         for (Labelled one : metrics.values("millrace." + figure)) {
 
-            QualifiedName link = Namespace.ofStored(one.labels().getOrDefault(NAMESPACE_LABEL, ""))
+            QualifiedName link = Namespace.ofStored(one.labels().getOrDefault(Labelled.NAMESPACE, ""))
                     .qualify(one.labels().getOrDefault("link", ""));
             figures.merge(new Name(figure, link), one.value(), combine);
         }
