@@ -1,5 +1,6 @@
 package io.millrace.mirror.control;
 
+import com.google.common.base.Ascii;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
@@ -123,7 +124,10 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
         }
         for (MirrorPartitionState state : states) {
             if (!state.getFailure().isEmpty()) {
-                return "partition " + state.getPartition() + " " + state.getFailure();
+                return Ascii.truncate(
+                        "partition " + state.getPartition() + " " + state.getFailure(),
+                        Mirror.MAX_REASON_LENGTH,
+                        "...");
             }
         }
         // Without ids, a topic that was missing and is back may be another one.

@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * @param reason why the state is FAILED; else empty
  */
 public record Mirror(String link, Origin origin, State state, String reason) {
+    /** Longer reasons are cut. */
+    public static final int MAX_REASON_LENGTH = 1_000;
+
     /** MIRRORING ↔ FAILED, and from either → PROMOTING → PROMOTED. */
     public enum State {
         MIRRORING,

@@ -34,8 +34,6 @@ public final class MirrorChanges {
     /** Part of the storage format. */
     static final int MAX_LINKS = 64;
 
-    private static final int MAX_REASON_LENGTH = 1_000;
-
     private MirrorChanges() {}
 
     /**
@@ -207,7 +205,8 @@ public final class MirrorChanges {
 
     private static Mirror failedIf(Mirror mirror, String reason) {
         return mirror.in(
-                reason.isEmpty() ? State.MIRRORING : State.FAILED, Ascii.truncate(reason, MAX_REASON_LENGTH, "..."));
+                reason.isEmpty() ? State.MIRRORING : State.FAILED,
+                Ascii.truncate(reason, Mirror.MAX_REASON_LENGTH, "..."));
     }
 
     /**
@@ -271,9 +270,11 @@ public final class MirrorChanges {
                 : with(image, topic.withMode(mode.next(mode.mirror(), readOnly)));
     }
 
-    /** Adds a link of a backup, paused: the operator decides whether the restored cluster contacts its source. */
+    /** Adds a link of a backup, paused: the operator decides whether the restored cluster copies. A link that the cluster has stays. */
     public static Outcome restoreLink(ClusterImage image, LinkEntry link) {
-        return putLink(image, link.withPaused(true), null);
+        return image.links().containsKey(link.name())
+                ? new Outcome.Unchanged()
+                : putLink(image, link.withPaused(true), null);
     }
 
     private static @Nullable Topic live(ClusterImage image, UUID id) {
