@@ -10,19 +10,23 @@ import org.jspecify.annotations.Nullable;
  * @param partitions the partitions that were searched
  * @param replicas the replicas of the shards that contain these partitions
  * @param backups the copies in the object store; null if the cluster has no backups
+ * @param links the links of other clusters that have read the topic, as {@code CLUSTER_ID/LINK}; their copies are not
+ *     erased
  */
 public record ErasureReceipt(
         List<Partition> partitions,
         List<Replica> replicas,
-        @Nullable Backups backups) {
+        @Nullable Backups backups,
+        List<String> links) {
     public ErasureReceipt {
         partitions = List.copyOf(partitions);
         replicas = List.copyOf(replicas);
+        links = List.copyOf(links);
     }
 
-    /** Creates the receipt of a cluster without backups. */
+    /** Creates the receipt of a cluster without backups and links. */
     public ErasureReceipt(List<Partition> partitions, List<Replica> replicas) {
-        this(partitions, replicas, null);
+        this(partitions, replicas, null, List.of());
     }
 
     /**
@@ -62,7 +66,7 @@ public record ErasureReceipt(
         return partitions.stream().mapToLong(Partition::records).sum();
     }
 
-    /** Returns whether the erasure is confirmed on all replicas. It does not consider {@link #backups}. */
+    /** Returns whether the erasure is confirmed on all replicas. It does not consider {@link #backups} and {@link #links}. */
     public boolean isComplete() {
         return replicas.stream().allMatch(replica -> replica.cleanAt() != null);
     }

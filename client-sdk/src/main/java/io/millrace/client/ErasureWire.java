@@ -30,7 +30,8 @@ final class ErasureWire {
                                 each.getCleanAtMillis() == 0 ? null : Instant.ofEpochMilli(each.getCleanAtMillis()),
                                 each.getProblem()))
                         .toList(),
-                wire.hasBackups() ? backups(wire.getBackups()) : null);
+                wire.hasBackups() ? backups(wire.getBackups()) : null,
+                wire.getLinksList());
     }
 
     private static ErasureReceipt.Backups backups(ErasedBackups wire) {

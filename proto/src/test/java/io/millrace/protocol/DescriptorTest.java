@@ -17,9 +17,12 @@ import io.millrace.internal.v1.ConnectionsRequest;
 import io.millrace.internal.v1.EntryHeader;
 import io.millrace.internal.v1.ImportRequest;
 import io.millrace.internal.v1.LayoutCommand;
+import io.millrace.internal.v1.LinkQuery;
+import io.millrace.internal.v1.LinkRow;
 import io.millrace.internal.v1.MeasuredLoad;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.OnBehalf;
+import io.millrace.internal.v1.ProbeSourceRequest;
 import io.millrace.internal.v1.QueueCommand;
 import io.millrace.internal.v1.QuotaRow;
 import io.millrace.internal.v1.ReplyConsumer;
@@ -87,6 +90,9 @@ class DescriptorTest {
                         RestorePoint.getDescriptor(),
                         StatusRequest.getDescriptor(),
                         LinkInfo.getDescriptor(),
+                        LinkRow.getDescriptor(),
+                        LinkQuery.getDescriptor(),
+                        ProbeSourceRequest.getDescriptor(),
                         WorkRequest.getDescriptor(),
                         LoginRequest.getDescriptor(),
                         CreateNamespaceRequest.getDescriptor(),

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.millrace.internal.v1.LinkQuery;
+import io.millrace.kafka.api.message.LinkFields;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.EraseRecordsRequest;
@@ -112,6 +114,42 @@ class GapTest {
             TransactionClients.begin(open, "t", "open");
             assertThat(fetch(broker, 4, 1)).containsExactly("1 to 1, empty");
         }
+    }
+
+    @Test
+    void aLinkGetsTheGapEachTimeAndInTheEpochOfItsRecords() throws Exception {
+        try (KafkaBroker broker = KafkaBroker.start(directory);
+                KafkaProducer<String, String> producer =
+                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+            send(producer, "kept");
+            send(producer, "erased");
+            erase(broker, 1);
+        }
+        try (KafkaBroker broker = KafkaBroker.start(directory);
+                var open = new TransactionClients(broker.clientConfig()).producer("open");
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+            TransactionClients.begin(open, "t", "in a later epoch");
+            int written = epochOfFirstBatch(socket, 0, false);
+            assertThat(epochOfFirstBatch(socket, 1, false)).isGreaterThan(written);
+            assertThat(epochOfFirstBatch(socket, 1, true)).isEqualTo(written);
+            assertThat(epochOfFirstBatch(socket, 1, true)).isEqualTo(written);
+        }
+    }
+
+    private static int epochOfFirstBatch(Socket socket, long offset, boolean isLink) throws Exception {
+        ApiMessage request = Requests.request(
+                ApiKeys.FETCH.id,
+                "{isolationLevel: 1, topics: [{topic: 't', partitions: [{fetchOffset: " + offset
+                        + ", partitionMaxBytes: 9000}]}]}");
+        if (isLink) {
+            LinkFields.add(request, LinkQuery.newBuilder().setLink("west").build());
+        }
+        FetchResponseData response = (FetchResponseData) Requests.ask(socket, ApiKeys.FETCH.id, (short) 12, request);
+        return ((MemoryRecords) response.responses().get(0).partitions().get(0).records())
+                .batches()
+                .iterator()
+                .next()
+                .partitionLeaderEpoch();
     }
 
     /** Returns a description of each fetched batch. */

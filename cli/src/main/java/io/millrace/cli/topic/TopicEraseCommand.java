@@ -38,7 +38,9 @@ import picocli.CommandLine.Parameters;
                     + " receipt lists the broker and the exit code is 4. It is safe to run the command again.",
             "",
             "Backups contain the records until backup.retention has passed. The exit code is also 4 if a"
-                    + " lock or another repository in the object store may keep them for longer."
+                    + " lock or another repository in the object store may keep them for longer.",
+            "",
+            "Mirrors of the topic in other clusters keep the records. The receipt names their links."
         })
 final class TopicEraseCommand extends ListingCommand {
     @Parameters(paramLabel = "TOPIC", description = "Topic name.")
@@ -140,5 +142,7 @@ final class TopicEraseCommand extends ListingCommand {
             }
             backups.keptBy().forEach(keeper -> print("COPIES MAY REMAIN because of " + keeper));
         }
+        receipt.links()
+                .forEach(link -> print("link " + link + " has read the topic; erase the records in its cluster too"));
     }
 }

@@ -1,5 +1,6 @@
 package io.millrace.replication.read;
 
+import io.millrace.internal.v1.QueueProgress;
 import io.millrace.replication.apply.LeaseTimes;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.queue.Due;
@@ -8,6 +9,7 @@ import io.millrace.replication.state.queue.ParkedKey;
 import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueRows;
+import io.millrace.replication.state.queue.UnfinishedMessages;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
@@ -80,6 +82,11 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
     /** Returns the mark of a queue; null: the queue has no state on the partition. */
     public @Nullable QueueMark mark(PartitionId partition, UUID queue) {
         return source.read(partition, (rows, handle) -> QueueRows.mark(rows, handle, queue));
+    }
+
+    /** As {@link UnfinishedMessages#export}. */
+    public @Nullable QueueProgress unfinished(PartitionId partition, UUID queue, int maxBytes) {
+        return source.read(partition, (rows, handle) -> UnfinishedMessages.export(rows, handle, queue, maxBytes));
     }
 
     /** Returns the parked keys, whose records are not delivered, by their hash. */

@@ -99,14 +99,19 @@ public record Erasures(
     /** @param cleanAtMillis 0: not clean yet, for the reason in {@code problem} */
     public record Replica(int broker, int shard, long cleanAtMillis, String problem) {}
 
-    /** @param backups null: the cluster has none */
+    /**
+     * @param backups null: the cluster has none
+     * @param links of other clusters that have read the topic, as CLUSTER_ID/LINK
+     */
     public record Receipt(
             List<Erased> partitions,
             List<Replica> replicas,
-            @Nullable Copies backups) {
+            @Nullable Copies backups,
+            List<String> links) {
         public Receipt {
             partitions = List.copyOf(partitions);
             replicas = List.copyOf(replicas);
+            links = List.copyOf(links);
         }
     }
 
@@ -139,7 +144,7 @@ public record Erasures(
         }
         now.formerShards().forEach(former -> orders.computeIfAbsent(former, shard -> order(shard, topic)));
         Wait waiting = new Wait(topic, orders, numbers.size(), records, listener);
-        return new Receipt(erased, waiting.run(), copies);
+        return new Receipt(erased, waiting.run(), copies, now.readingLinks());
     }
 
     /**

@@ -392,16 +392,26 @@ final class LiveQueue {
     /** Applies the current metadata of the queue; null: the queue is deleted. */
     void changed(@Nullable QueueEntry now) {
         if (now == null || now.state() == QueueEntry.State.DELETING) {
-            Fault gone = Fault.of(ErrorCode.UNKNOWN_QUEUE, resource(), "The queue was deleted.");
-            List.copyOf(workers.all()).stream()
-                    .filter(Worker::isConnected)
-                    .forEach(worker -> worker.line().end(gone));
-            close();
+            end(Fault.of(ErrorCode.UNKNOWN_QUEUE, resource(), "The queue was deleted."));
+        } else if (now.mirrored()) {
+            end(mirrored(now));
         } else if (!now.equals(entry)) {
             entry = now;
             isIndexed = indexes.test(now.settings());
             turn();
         }
+    }
+
+    /** Returns the fault for workers of a queue that a link copies. They retry, and so start at its promotion. */
+    static Fault mirrored(QueueEntry entry) {
+        return Fault.of(ErrorCode.QUEUE_NOT_READY, entry.resource(), QueueReason.MIRRORED.sentence());
+    }
+
+    private void end(Fault cause) {
+        List.copyOf(workers.all()).stream()
+                .filter(Worker::isConnected)
+                .forEach(worker -> worker.line().end(cause));
+        close();
     }
 
     /** Starts feeds for partitions that this broker now leads, and closes those of partitions that it does not lead. */

@@ -170,7 +170,7 @@ public final class QueueDispatch {
     public Session join(Caller caller, String queue, UUID id, WorkerOptions options, WorkerListener line) {
         caller.require(Operation.READ, Resource.queue(queue));
         Topic topic = topic(partitions, caller.qualify(queue));
-        return join(topic, entry(topic, queue), id, options, line);
+        return join(topic, activeEntry(topic, queue), id, options, line);
     }
 
     /** Adds a worker whose rights were checked to a LIVE queue. */
@@ -328,7 +328,7 @@ public final class QueueDispatch {
     public CompletableFuture<Long> purge(Caller caller, String queue) {
         caller.require(Operation.ALTER, Resource.queue(queue));
         Topic topic = topic(partitions, caller.qualify(queue));
-        QueueEntry entry = entry(topic, queue);
+        QueueEntry entry = activeEntry(topic, queue);
         return thread.call(() -> {
             CompletableFuture<Long> sum = CompletableFuture.completedFuture(0L);
             for (Place place : places(topic)) {
@@ -374,6 +374,9 @@ public final class QueueDispatch {
         } catch (FaultException e) {
             return QueueReason.LED_ELSEWHERE;
         }
+        if (entry.mirrored()) {
+            return QueueReason.MIRRORED;
+        }
         if (entry.settings().paused()) {
             return QueueReason.QUEUE_PAUSED;
         }
@@ -407,6 +410,14 @@ public final class QueueDispatch {
                     ErrorCode.QUEUE_NOT_READY,
                     QueueEntry.resource(queue),
                     "The queue is being created or deleted. Try again.");
+        }
+        return entry;
+    }
+
+    private static QueueEntry activeEntry(Topic topic, String queue) {
+        QueueEntry entry = entry(topic, queue);
+        if (entry.mirrored()) {
+            throw LiveQueue.mirrored(entry).asException();
         }
         return entry;
     }
@@ -476,7 +487,7 @@ public final class QueueDispatch {
     }
 
     private static boolean isLimited(Topic topic, QueueEntry entry) {
-        return entry.state() == QueueEntry.State.LIVE
+        return entry.isActive()
                 && (entry.settings().limits().areSet() || StrictQueues.isIndexed(topic, entry.settings()));
     }
 }

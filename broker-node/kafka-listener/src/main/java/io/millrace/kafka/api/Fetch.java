@@ -12,17 +12,21 @@ import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.quota.Throttle;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.LinkQuery;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.api.message.LinkFields;
 import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.kafka.batch.TrailingGap;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
+import io.millrace.kafka.link.LinkReads;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.extent.BlockPendingException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -50,8 +54,9 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
      *
      * @param offset to read from: it may be behind a gap that the client ignores
      * @param error why the partition is not read
+     * @param isForLink the client is a link of another cluster, which stores the batches
      */
-    private record Wanted(FetchTopic topic, FetchPartition partition, long offset, short error) {}
+    private record Wanted(FetchTopic topic, FetchPartition partition, long offset, short error, boolean isForLink) {}
 
     /**
      * The memory of the batches that a response repeats in front of gaps. It is one grant, because small grants are
@@ -85,15 +90,48 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
         if (request.replicaId() >= 0 || request.replicaState().replicaId() >= 0) {
             return CompletableFuture.completedFuture(new FetchResponseData().setErrorCode(KafkaError.INVALID_REQUEST));
         }
+        LinkQuery query = LinkFields.query(request);
+        if (query != null) {
+            return answerLink(request, call, LinkReads.of(core.core(), call.caller(), query));
+        }
         List<Wanted> all = new ArrayList<>();
-
         for (FetchTopic topic : request.topics()) {
             for (FetchPartition partition : topic.partitions()) {
                 long offset = call.gaps()
                         .after(topic.topic(), topic.topicId(), partition.partition(), partition.fetchOffset());
-                all.add(new Wanted(topic, partition, offset, epochError(call, topic, partition)));
+                all.add(new Wanted(topic, partition, offset, epochError(call, topic, partition), false));
             }
         }
+        return answer(request, call, all);
+    }
+
+    private CompletableFuture<FetchResponseData> answerLink(FetchRequestData request, Call call, LinkReads link) {
+        List<Topic> unread = request.topics().stream()
+                .map(wanted -> topic(call, wanted))
+                .filter(Objects::nonNull)
+                .filter(link::isNewTo)
+                .toList();
+        if (unread.isEmpty()) {
+            return answer(request, call, wantedByLink(request, call, link));
+        }
+        return core.call(unread.size(), () -> link.store(unread))
+                .thenComposeAsync(stored -> answer(request, call, wantedByLink(request, call, link)), call.loop());
+    }
+
+    private List<Wanted> wantedByLink(FetchRequestData request, Call call, LinkReads link) {
+        List<Wanted> all = new ArrayList<>();
+        for (FetchTopic wanted : request.topics()) {
+            Topic topic = topic(call, wanted);
+            boolean mustRetry = topic != null && link.isNewTo(topic);
+            for (FetchPartition partition : wanted.partitions()) {
+                short error = mustRetry ? KafkaError.NOT_LEADER_OR_FOLLOWER : epochError(call, wanted, partition);
+                all.add(new Wanted(wanted, partition, partition.fetchOffset(), error, true));
+            }
+        }
+        return all;
+    }
+
+    private CompletableFuture<FetchResponseData> answer(FetchRequestData request, Call call, List<Wanted> all) {
         List<Wanted> valid =
                 all.stream().filter(wanted -> wanted.error() == KafkaError.NONE).toList();
         List<Wanted> read = limited(valid);
@@ -259,7 +297,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                                     .setFirstOffset(one.firstOffset())));
             long offset = wanted.offset();
             boolean isGap = !records.batches().hasRemaining() && records.nextOffset() > offset;
-            if (isGap) {
+            if (isGap && !wanted.isForLink()) {
                 call.gaps()
                         .told(
                                 wanted.topic().topic(),
@@ -275,24 +313,33 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
 
     private BaseRecords gap(Call call, Wanted wanted, FetchAnswer.Records records, GapMemory memory) {
         long last = records.nextOffset() - 1;
+        if (wanted.isForLink()) {
+            return gapForLink(call, wanted, last);
+        }
         int epoch = records.status().leaderEpoch();
         if (call.version() > TrailingGap.LAST_VERSION_THAT_NEEDS_A_RECORD) {
             return KafkaRecords.gap(wanted.offset(), last, epoch);
         }
         try {
-            Place place = core.core()
-                    .partitions()
-                    .place(
-                            call.caller(),
-                            null,
-                            wanted.topic().topic(),
-                            wanted.partition().partition());
-            return TrailingGap.afterLastBatch(place, wanted.offset(), last, epoch, memory::reserve);
+            return TrailingGap.afterLastBatch(place(call, wanted), wanted.offset(), last, epoch, memory::reserve);
         } catch (FaultException e) {
             return BlockPendingException.of(e) != null
                     ? KafkaRecords.none() // the client repeats its request
                     : KafkaRecords.gap(wanted.offset(), last, epoch); // the last batch cannot be read
         }
+    }
+
+    private BaseRecords gapForLink(Call call, Wanted wanted, long last) {
+        try {
+            return KafkaRecords.gap(wanted.offset(), last, LinkReads.epochAt(place(call, wanted), last));
+        } catch (FaultException e) {
+            return KafkaRecords.none(); // the link repeats its request
+        }
+    }
+
+    private Place place(Call call, Wanted wanted) {
+        FetchQuery.Part part = part(wanted);
+        return core.core().partitions().place(call.caller(), part.topicId(), part.topic(), part.partition());
     }
 
     private static void fill(PartitionData data, @Nullable PartitionStatus status) {
@@ -308,9 +355,12 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
      * first.
      */
     private short epochError(Call call, FetchTopic wanted, FetchPartition partition) {
+        return core.epochError(call, topic(call, wanted), partition.partition(), partition.currentLeaderEpoch());
+    }
+
+    private @Nullable Topic topic(Call call, FetchTopic wanted) {
         UUID id = KafkaCore.id(wanted.topicId());
-        Topic topic = id == null ? core.topic(call, wanted.topic()) : core.topic(call, id);
-        return core.epochError(call, topic, partition.partition(), partition.currentLeaderEpoch());
+        return id == null ? core.topic(call, wanted.topic()) : core.topic(call, id);
     }
 
     private int bounded(int bytes) {

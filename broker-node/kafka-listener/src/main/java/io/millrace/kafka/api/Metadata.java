@@ -11,12 +11,15 @@ import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.internal.v1.LinkQuery;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.api.message.AuthorizedOperations;
 import io.millrace.kafka.api.message.Distinct;
+import io.millrace.kafka.api.message.LinkFields;
 import io.millrace.kafka.api.message.ResponseItems;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
+import io.millrace.kafka.link.LinkDetails;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -61,6 +64,10 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
                 && wanted.stream().anyMatch(topic -> isMissing(call, topic))) {
             return core.call(wanted.size(), () -> answer(request, call, wanted, createMissing(call, wanted)));
         }
+        LinkQuery link = LinkFields.query(request);
+        if (link != null) {
+            return KafkaCore.run(core.bulkCalls(), () -> answerLink(request, call, wanted, link));
+        }
         long size = size(call, wanted);
         // A large response is likely to name every shard, and finding out would take long.
         CompletableFuture<Void> elected = core.elections()
@@ -70,6 +77,20 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
                 : elected.thenApplyAsync(
                         now -> answer(request, call, wanted, Map.of()),
                         size > KafkaCore.MAX_INLINE_ITEMS ? core.workers() : core.calls());
+    }
+
+    private MetadataResponseData answerLink(
+            MetadataRequestData request, Call call, @Nullable List<MetadataRequestTopic> wanted, LinkQuery link) {
+        MetadataResponseData response = answer(request, call, wanted, Map.of());
+        LinkDetails details = new LinkDetails(core.core().partitions(), call.caller(), link.getWithPartitions());
+        for (MetadataResponseTopic described : response.topics()) {
+            UUID id = described.errorCode() == KafkaError.NONE ? KafkaCore.id(described.topicId()) : null;
+            Topic topic = id == null ? null : core.topic(call, id);
+            if (topic != null) {
+                LinkFields.add(described, details.of(topic));
+            }
+        }
+        return response;
     }
 
     private static String key(MetadataRequestTopic wanted) {

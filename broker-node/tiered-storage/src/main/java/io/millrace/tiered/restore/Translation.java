@@ -124,7 +124,14 @@ record Translation(ClusterImage source, RestoreRow restore) {
                 String name = queue.group().isEmpty() || !restore.hasTopic() ? queue.name() : shareName(queue, id);
                 queues.put(
                         name,
-                        new QueueEntry(id, name, queue.state(), queue.atStart(), queue.settings(), queue.group()));
+                        new QueueEntry(
+                                id,
+                                name,
+                                queue.state(),
+                                queue.atStart(),
+                                queue.settings(),
+                                queue.group(),
+                                queue.mirrored()));
             }
         }
         return queues;

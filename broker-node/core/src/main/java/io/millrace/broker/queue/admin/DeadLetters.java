@@ -110,8 +110,7 @@ public final class DeadLetters {
     }
 
     private static boolean hasTarget(QueueEntry queue) {
-        return queue.state() == QueueEntry.State.LIVE
-                && !queue.settings().deadLetterTopic().isEmpty();
+        return queue.isActive() && !queue.settings().deadLetterTopic().isEmpty();
     }
 
     private void copy(Named known, long timeoutNanos) {

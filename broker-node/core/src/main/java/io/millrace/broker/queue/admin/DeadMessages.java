@@ -73,7 +73,7 @@ public record DeadMessages(QueueAdmin admin) {
             Function<List<Long>, QueueChange> change,
             boolean dryRun,
             long deadlineNanos) {
-        Named known = admin.get(caller, queue);
+        Named known = admin.changeable(caller, queue);
         long done = 0;
         for (int number : QueueAdmin.numbers(known, which.partition())) {
             Shard shard = admin.replica(known, number);

@@ -52,7 +52,7 @@ public record DelayedMessages(QueueAdmin admin, RecordLoader loader) {
             long delayMillis,
             boolean isCancelled,
             long deadlineNanos) {
-        Named known = admin.get(caller, queue);
+        Named known = admin.changeable(caller, queue);
         Shard shard = admin.replica(known, partition);
         PartitionId id = new PartitionId(known.topic().id(), partition);
         RecordSource source = new RecordSource(

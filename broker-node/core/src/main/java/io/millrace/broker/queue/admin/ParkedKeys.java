@@ -54,7 +54,7 @@ public record ParkedKeys(QueueAdmin admin) {
         if (key.size() > LONGEST_KEY || reason.length() > LONGEST_REASON) {
             throw refused(queue, "The key must be at most 4,096 bytes, and the reason at most 1,000 characters.");
         }
-        Named known = admin.get(caller, queue);
+        Named known = admin.changeable(caller, queue);
         if (of(known).size() >= MOST) {
             throw refused(queue, "A queue can have at most 1,000 parked keys. Pause the queue instead.");
         }
@@ -65,7 +65,7 @@ public record ParkedKeys(QueueAdmin admin) {
     public boolean unpark(Caller caller, String queue, ByteString key, long deadlineNanos) {
         return caller.change(Operation.ALTER, Resource.queue(queue))
                 .with("unpark a key")
-                .get(() -> set(admin.get(caller, queue), key, null, deadlineNanos));
+                .get(() -> set(admin.changeable(caller, queue), key, null, deadlineNanos));
     }
 
     private boolean set(Named known, ByteString key, @Nullable ParkedKey parked, long deadlineNanos) {

@@ -160,6 +160,17 @@ public record QueueAdmin(
         return new Named(topic, Objects.requireNonNull(topic.queues().get(name)));
     }
 
+    /** As {@link #get}, for a change. Faults: also INVALID_REQUEST, if a link copies the queue. */
+    Named changeable(Caller caller, String name) {
+        Named known = get(caller, name);
+        if (known.queue().mirrored()) {
+            throw Faults.invalid(
+                    known.queue().resource(),
+                    "The queue is a copy from another cluster. Change it there, or promote its topic first.");
+        }
+        return known;
+    }
+
     /** Returns the queues of the caller's namespace, sorted by name. */
     public List<Named> all(Caller caller) {
         return partitions.image().topics().withQueues().stream()
@@ -178,7 +189,7 @@ public record QueueAdmin(
     }
 
     private Named setSettings(Caller caller, String name, Settings settings) {
-        Named known = get(caller, name);
+        Named known = changeable(caller, name);
         requireTarget(caller, settings);
         throwIf(fault(name, settings));
         checkDeadLetters(caller, known.topic().name(), name, settings);
@@ -229,7 +240,7 @@ public record QueueAdmin(
     }
 
     /** Returns why a queue cannot have these settings; null: it can. */
-    private static @Nullable Fault fault(String queue, Settings settings) {
+    public static @Nullable Fault fault(String queue, Settings settings) {
         String resource = QueueEntry.resource(queue);
         if (settings.leaseMillis() < 1_000 || settings.leaseMillis() > LONGEST_MILLIS) {
             return invalid(resource, "lease_millis must be between 1,000 and 43,200,000 (12 hours).");

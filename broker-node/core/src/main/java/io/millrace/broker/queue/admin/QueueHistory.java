@@ -43,7 +43,7 @@ public record QueueHistory(QueueAdmin admin) {
 
     private List<Rewound> rewindEach(
             Caller caller, String queue, int partition, StartPoint to, boolean dryRun, long deadlineNanos) {
-        Named known = admin.get(caller, queue);
+        Named known = admin.changeable(caller, queue);
         List<Rewound> all = new ArrayList<>();
         for (int number : QueueAdmin.numbers(known, partition)) {
             Shard shard = admin.replica(known, number);
@@ -80,7 +80,7 @@ public record QueueHistory(QueueAdmin admin) {
 
     private long purgeEach(
             Caller caller, String queue, int partition, StartPoint before, boolean dryRun, long deadlineNanos) {
-        Named known = admin.get(caller, queue);
+        Named known = admin.changeable(caller, queue);
         boolean keepsDelayed =
                 StrictQueues.isIndexed(known.topic(), known.queue().settings())
                         && StrictQueues.keepLeasedInPurge(admin.partitions().image());

@@ -3,6 +3,7 @@ package io.millrace.broker.queue.worker;
 /** Why messages of a partition are not delivered. The first reason that applies is reported. */
 public enum QueueReason {
     LED_ELSEWHERE("Another broker leads the partition, or it has no leader."),
+    MIRRORED("The queue is a copy from another cluster, and delivers nothing until its topic is promoted."),
     QUEUE_PAUSED("The queue is paused. Run 'millrace queue resume' to resume it."),
     NO_WORKERS("The queue has no consumers: no worker is connected to the broker that leads the partition."),
     BEGINNING("The partition's new leader is loading the queue."),

@@ -71,7 +71,7 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
     }
 
     private static ErasureReceipt receipt(Receipt receipt) {
-        ErasureReceipt.Builder wire = ErasureReceipt.newBuilder();
+        ErasureReceipt.Builder wire = ErasureReceipt.newBuilder().addAllLinks(receipt.links());
         receipt.partitions()
                 .forEach(each -> wire.addPartitions(ErasedPartition.newBuilder()
                         .setPartition(each.partition())

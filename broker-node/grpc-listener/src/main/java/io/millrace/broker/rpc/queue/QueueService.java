@@ -493,7 +493,11 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     private QueuePartitionReason reason(Topic topic, QueueReason.Standing one) {
         QueuePartitionReason.Builder wire = QueuePartitionReason.newBuilder()
                 .setPartition(one.partition())
-                .setReason(io.millrace.v1.QueueReason.valueOf(one.reason().name()))
+                .setReason(
+                        one.reason() == QueueReason.MIRRORED
+                                ? io.millrace.v1.QueueReason.QUEUE_PAUSED
+                                : io.millrace.v1.QueueReason.valueOf(
+                                        one.reason().name()))
                 .setWaiting(one.waiting())
                 .setLeased(one.leased())
                 .setConsumers(one.consumers())

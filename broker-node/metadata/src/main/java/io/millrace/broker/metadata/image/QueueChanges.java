@@ -20,6 +20,10 @@ public final class QueueChanges {
                     wanted.name(),
                     "The queue's topic was deleted, or is still being created.");
         }
+        if (wanted.mirrored() && !topic.mode().isMirrored()) {
+            return refused(
+                    ErrorCode.QUEUE_NOT_READY, wanted.name(), "The queue's topic was promoted meanwhile. Try again.");
+        }
         QueueEntry known = topic.queues().get(wanted.name());
         QueueEntry.State before = known == null ? null : known.state();
         if (topic.isGrowing() && wanted.state() != before) {

@@ -10,13 +10,20 @@ import java.util.UUID;
  * @param name unique in the namespace of its topic
  * @param atStart it begins with the records that existed when it was created
  * @param group the share group that owns the queue; empty: none
+ * @param mirrored a link copies it, so it delivers nothing; this ends when its topic is promoted
  */
-public record QueueEntry(UUID id, String name, State state, boolean atStart, Settings settings, String group) {
+public record QueueEntry(
+        UUID id, String name, State state, boolean atStart, Settings settings, String group, boolean mirrored) {
     /** Thousands of queues have the same settings, in memory once. */
     private static final Interner<Settings> SETTINGS = Interners.newWeakInterner();
 
     public QueueEntry {
         settings = SETTINGS.intern(settings);
+    }
+
+    /** Creates a queue that no link copies. */
+    public QueueEntry(UUID id, String name, State state, boolean atStart, Settings settings, String group) {
+        this(id, name, state, atStart, settings, group, false);
     }
 
     /** Creates a queue that belongs to no share group. */
@@ -106,11 +113,20 @@ public record QueueEntry(UUID id, String name, State state, boolean atStart, Set
     }
 
     public QueueEntry withState(State next) {
-        return new QueueEntry(id, name, next, atStart, settings, group);
+        return new QueueEntry(id, name, next, atStart, settings, group, mirrored);
     }
 
     public QueueEntry withSettings(Settings next) {
-        return new QueueEntry(id, name, state, atStart, next, group);
+        return new QueueEntry(id, name, state, atStart, next, group, mirrored);
+    }
+
+    public QueueEntry withMirrored(boolean next) {
+        return new QueueEntry(id, name, state, atStart, settings, group, next);
+    }
+
+    /** Whether the queue may deliver, expire and dead-letter messages. */
+    public boolean isActive() {
+        return state == State.LIVE && !mirrored;
     }
 
     /** Returns the name of the queue in faults. */

@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.image;
 
 import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.layout.Affinity;
 import io.millrace.broker.metadata.layout.Balance;
 import io.millrace.broker.metadata.link.Mirror;
@@ -56,6 +57,8 @@ public record Topic(
         RESTORING("restoring"),
         /** Precedes an id under which the topic's records were backed up. Needs formats 3. */
         FORMER_ID("former-id:"),
+        /** Precedes the name of another cluster's link that has read the topic. Needs formats 3. */
+        READ_BY("read-by:"),
         /** The topic was deleted with its only queue. Only earlier releases read this flag. */
         DROPPED("dropped");
 
@@ -187,7 +190,9 @@ public record Topic(
                 mode);
     }
 
+    /** When a topic ceases to be a mirror, its copied queues become its own. */
     public Topic withMode(TopicMode next) {
+        boolean isCopied = next.isMirrored() || next.isPromoting();
         return new Topic(
                 id,
                 namespace,
@@ -199,7 +204,7 @@ public record Topic(
                 config,
                 foreignConfig,
                 features,
-                queues,
+                isCopied ? queues : Maps.transformValues(queues, queue -> queue.withMirrored(false)),
                 affinity,
                 next);
     }
@@ -287,7 +292,8 @@ public record Topic(
 
     /** Returns the topic with more partitions, which shards have to create. */
     Topic growing(List<Partition> next) {
-        Stream<String> kept = features.stream().filter(name -> name.startsWith(Feature.FORMER_ID.stored));
+        Stream<String> kept = features.stream()
+                .filter(name -> name.startsWith(Feature.FORMER_ID.stored) || name.startsWith(Feature.READ_BY.stored));
         return with(
                 state,
                 next,
@@ -320,10 +326,22 @@ public record Topic(
 
     /** Returns the ids that the topic had before restores. The indexes of packs may still have them. */
     public List<UUID> formerIds() {
+        return valuesOf(Feature.FORMER_ID).map(UUID::fromString).toList();
+    }
+
+    /** Returns the links of other clusters that have read the topic. */
+    public List<String> readingLinks() {
+        return valuesOf(Feature.READ_BY).toList();
+    }
+
+    public Topic withReadingLink(String link) {
+        return with(state, partitions, featuresWith(Feature.READ_BY.stored + link), queues);
+    }
+
+    private Stream<String> valuesOf(Feature prefix) {
         return features.stream()
-                .filter(name -> name.startsWith(Feature.FORMER_ID.stored))
-                .map(name -> UUID.fromString(name.substring(Feature.FORMER_ID.stored.length())))
-                .toList();
+                .filter(name -> name.startsWith(prefix.stored))
+                .map(name -> name.substring(prefix.stored.length()));
     }
 
     /** Returns the new topic as one whose partitions only a restore creates. */

@@ -66,6 +66,11 @@ public final class MirrorCommands {
         return on(topic.id()).setSetReadOnly(readOnly).build();
     }
 
+    /** @param name as {@link ReadingLinks#name} returns it */
+    public static MirrorCommand addReadingLink(Topic topic, String name) {
+        return on(topic.id()).setAddReadingLink(name).build();
+    }
+
     private static MirrorCommand.Builder on(UUID topic) {
         return MirrorCommand.newBuilder().setTopicId(IdBytes.of(topic));
     }
@@ -102,6 +107,7 @@ public final class MirrorCommands {
                 MirrorChanges.promote(
                         image, topic(command), command.getPromote().getFailover());
             case SET_READ_ONLY -> MirrorChanges.setReadOnly(image, topic(command), command.getSetReadOnly());
+            case ADD_READING_LINK -> ReadingLinks.add(image, topic(command), command.getAddReadingLink());
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };
     }

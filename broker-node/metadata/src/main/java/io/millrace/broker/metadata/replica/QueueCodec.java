@@ -8,10 +8,10 @@ import io.millrace.internal.v1.QueueRow;
 import io.millrace.internal.v1.QueueState;
 
 /** Converts queues to and from the messages of {@code millrace/internal/v1/queue.proto}. Pure. */
-final class QueueCodec {
+public final class QueueCodec {
     private QueueCodec() {}
 
-    static QueueRow row(QueueEntry queue) {
+    public static QueueRow row(QueueEntry queue) {
         QueueEntry.Settings settings = queue.settings();
         return QueueRow.newBuilder()
                 .setId(IdBytes.of(queue.id()))
@@ -24,6 +24,7 @@ final class QueueCodec {
                         })
                 .setAtStart(queue.atStart())
                 .setGroup(queue.group())
+                .setMirrored(queue.mirrored())
                 .setLeaseMillis(settings.leaseMillis())
                 .setMaxFailures(settings.maxFailures())
                 .setKeyed(settings.keyed())
@@ -46,7 +47,7 @@ final class QueueCodec {
                 .build();
     }
 
-    static QueueEntry queue(QueueRow row) {
+    public static QueueEntry queue(QueueRow row) {
         return new QueueEntry(
                 IdBytes.id(row.getId()),
                 row.getName(),
@@ -73,6 +74,7 @@ final class QueueCodec {
                         row.getLookAhead() == 0 ? QueueEntry.Settings.DEFAULT.lookAhead() : row.getLookAhead(),
                         new QueueLimits(row.getTtlMillis(), row.getMaxMessages(), row.getMaxBytes(), row.getDiscard()),
                         row.getDeadLetterTopic()),
-                row.getGroup());
+                row.getGroup(),
+                row.getMirrored());
     }
 }
