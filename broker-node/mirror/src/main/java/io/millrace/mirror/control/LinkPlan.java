@@ -17,6 +17,7 @@ import io.millrace.broker.name.TopicName;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.MirrorPartitionState;
 import io.millrace.internal.v1.TopicDetails;
+import io.millrace.mirror.site.Failback;
 import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourcePartition;
 import io.millrace.mirror.source.SourceSettings;
@@ -41,7 +42,7 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
         return MirrorChanges.topicsOf(image, link.name());
     }
 
-    /** Returns the source's matching topics that the link has not created. Mirrors are left out, so that no loop forms. */
+    /** Returns the source's matching topics that the link has yet to create, or to take over after a failback. Mirrors are left out, so that no loop forms. */
     List<SourceTopic> pending() {
         return source.topics().values().stream()
                 .filter(topic -> link.matchesTopic(topic.name()) && topic.partitions() > 0)
@@ -53,7 +54,19 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
     private boolean isCreated(SourceTopic wanted) {
         Topic topic = image.topic(link.target(wanted.name()));
         Mirror mirror = topic == null || topic.state() == Topic.State.DELETING ? null : topic.mirror();
-        return mirror != null && mirror.link().equals(link.name());
+        return mirror != null && mirror.link().equals(link.name()) && predecessor(wanted) == null;
+    }
+
+    /** Returns the topic here that a promoted topic of the source was copied from, and that can fail back; null: none. */
+    @Nullable
+    Topic predecessor(SourceTopic wanted) {
+        Topic topic = image.topic(link.target(wanted.name()));
+        return topic != null
+                        && topic.state() == Topic.State.LIVE
+                        && !topic.mode().isMirrored()
+                        && Failback.isSuccessor(wanted, topic, image.clusterId())
+                ? topic
+                : null;
     }
 
     /** Returns why a pending topic cannot be created; empty: it can. */
@@ -62,6 +75,11 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
         Fault invalid = TopicName.fault(name.name());
         if (invalid != null) {
             return invalid.message();
+        }
+        Topic predecessor = predecessor(wanted);
+        if (predecessor != null) {
+            String unmet = Failback.precondition(predecessor);
+            return unmet.isEmpty() ? epochFailure(wanted) : unmet;
         }
         Topic existing = image.topic(name);
         if (existing != null && existing.state() != Topic.State.DELETING) {

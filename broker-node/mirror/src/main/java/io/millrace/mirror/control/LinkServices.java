@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.internal.v1.LinkQuery;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceFiles;
@@ -25,6 +26,7 @@ import java.util.random.RandomGenerator;
  */
 public record LinkServices(
         Topics topics,
+        QueueAdmin queues,
         SourceFiles sources,
         PartitionStates states,
         RandomGenerator random,

@@ -8,6 +8,7 @@ import io.millrace.common.Faults;
 import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.mirror.site.QueueCopy;
 import io.millrace.mirror.source.Answers;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceCluster;
@@ -18,6 +19,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
@@ -46,6 +48,7 @@ final class LinkWorker implements AutoCloseable {
     private final long term;
     private final MirrorSource source;
     private final GroupCopy groups;
+    private final QueueCopy queues;
     private final ScheduledExecutorService thread;
     private final CountDownLatch firstRound = new CountDownLatch(1);
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -64,6 +67,7 @@ final class LinkWorker implements AutoCloseable {
         this.term = term;
         this.source = services.open(link.name(), link.source());
         this.groups = new GroupCopy(services, link, source, term);
+        this.queues = new QueueCopy(services.queues(), source, link.prefix());
         this.thread = Executors.newSingleThreadScheduledExecutor(Threads.named("link-" + link.name()));
         this.view = LinkView.initial(services.time().millis());
         this.fullRoundNanos = services.nanos().getAsLong();
@@ -142,7 +146,7 @@ final class LinkWorker implements AutoCloseable {
     }
 
     /**
-     * Creates, updates and stops mirrors. Needs the turn.
+     * Creates, updates and stops mirrors, and copies their queues. Needs the turn.
      *
      * @return the plan after the changes
      */
@@ -161,9 +165,22 @@ final class LinkWorker implements AutoCloseable {
         Answers<String, SourceSettings> read =
                 names.isEmpty() ? new Answers<>(Map.of(), Map.of()) : source.settings(names);
         settings.putAll(read.values());
-        Map<String, String> problems = new TopicSync(services, plan, new Answers<>(settings, read.problems())).run();
+        Map<String, String> problems =
+                new HashMap<>(new TopicSync(services, source, plan, new Answers<>(settings, read.problems())).run());
+        LinkPlan after = new LinkPlan(link, services.image(), plan.source());
+        if (!link.paused()) {
+            copyQueues(after).forEach(problems::putIfAbsent);
+        }
         view = view.withTopics(plan.source(), problems, settings);
-        return new LinkPlan(link, services.image(), plan.source());
+        return after;
+    }
+
+    /** Returns why queues were not copied, by the names of their topics at the source. Needs the turn. */
+    Map<String, String> copyQueues(LinkPlan plan) {
+        return queues.copy(mirroring(plan).stream()
+                .filter(topic -> !topic.isPending())
+                .map(topic -> new QueueCopy.Pair(topic, Objects.requireNonNull(plan.sourceOf(topic))))
+                .toList());
     }
 
     private static List<Topic> mirroring(LinkPlan plan) {

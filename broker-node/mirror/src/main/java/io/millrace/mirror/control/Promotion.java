@@ -164,14 +164,13 @@ public final class Promotion {
         return QUIET.toNanos() - worker.view().ends().quietNanos(LinkPlan.sourcePartitions(List.of(topic)));
     }
 
-    /** Returns the topics whose settings and group offsets are now those of the source. */
+    /** Returns the topics whose settings, group offsets and queues are now those of the source. */
     private List<Topic> copyFinalState(LinkWorker worker, List<Topic> topics) {
         String problem = worker.groups().copy(topics, GroupCopy.Scope.FINAL).problem();
+        Map<String, String> problems = new HashMap<>(worker.copyQueues(worker.plan()));
+        problems.putAll(worker.view().problems());
         return unblocked(
-                topics,
-                topic -> worker.view()
-                        .problems()
-                        .getOrDefault(LinkPlan.origin(topic).name(), problem));
+                topics, topic -> problems.getOrDefault(LinkPlan.origin(topic).name(), problem));
     }
 
     private List<Topic> unblocked(List<Topic> topics, Function<Topic, String> blocker) {

@@ -1,6 +1,7 @@
 package io.millrace.mirror.control;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.mirror.MirrorChanges.Shape;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
@@ -9,7 +10,10 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.MirrorCommand;
 import io.millrace.internal.v1.MirrorPartitionState;
+import io.millrace.mirror.site.Failback;
+import io.millrace.mirror.site.Failback.Verdict;
 import io.millrace.mirror.source.Answers;
+import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceSettings;
 import io.millrace.mirror.source.SourceTopic;
 import java.util.ArrayList;
@@ -20,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +33,7 @@ final class TopicSync {
     private static final Logger LOG = LoggerFactory.getLogger(TopicSync.class);
 
     private final LinkServices services;
+    private final MirrorSource source;
     private final LinkPlan plan;
     private final Map<String, SourceSettings> settings;
     private final Map<String, String> problems = new HashMap<>();
@@ -40,8 +46,9 @@ final class TopicSync {
     private record Step(String sourceName, MirrorCommand command, String event) {}
 
     /** @param settings by the names of topics at the source. A topic is created only with its settings */
-    TopicSync(LinkServices services, LinkPlan plan, Answers<String, SourceSettings> settings) {
+    TopicSync(LinkServices services, MirrorSource source, LinkPlan plan, Answers<String, SourceSettings> settings) {
         this.services = services;
+        this.source = source;
         this.plan = plan;
         this.settings = settings.values();
         this.partitions = plan.image().topics().partitions();
@@ -52,7 +59,11 @@ final class TopicSync {
     /** Returns the problems of topics, by their names at the source. */
     Map<String, String> run() {
         if (!plan.link().paused()) {
-            plan.pending().forEach(this::create);
+            Map<Boolean, List<SourceTopic>> byFailback = plan.pending().stream()
+                    .filter(topic -> plan.obstacle(topic).isEmpty())
+                    .collect(Collectors.partitioningBy(topic -> plan.predecessor(topic) != null));
+            byFailback.getOrDefault(false, List.of()).forEach(this::create);
+            failBack(byFailback.getOrDefault(true, List.of()));
         }
         List<Topic> mirrors = plan.topics().stream()
                 .filter(topic -> topic.state() == Topic.State.LIVE
@@ -69,7 +80,7 @@ final class TopicSync {
 
     private void create(SourceTopic topic) {
         SourceSettings found = settings.get(topic.name());
-        if (found == null || !plan.obstacle(topic).isEmpty() || !fits(topic, topic.partitions())) {
+        if (found == null || !fits(topic, topic.partitions())) {
             return;
         }
         int minEpochBase = services.topics().epochBases().values().stream()
@@ -84,6 +95,38 @@ final class TopicSync {
         steps.add(new Step(topic.name(), command, "created the mirror, with " + topic.partitions() + " partition(s)"));
     }
 
+    private void failBack(List<SourceTopic> successors) {
+        if (successors.isEmpty()) {
+            return;
+        }
+        List<Topic> topics = successors.stream()
+                .map(from -> Objects.requireNonNull(plan.predecessor(from)))
+                .toList();
+        var states = services.states().of(topics);
+        var details = source.partitionDetails(Lists.transform(successors, SourceTopic::name));
+        for (int i = 0; i < topics.size(); i++) {
+            SourceTopic from = successors.get(i);
+            Topic topic = topics.get(i);
+            Map<Integer, Long> ends = Maps.transformValues(
+                    Objects.requireNonNull(states.get(topic.id())), MirrorPartitionState::getLogEnd);
+            Verdict verdict = Failback.compare(from, details.getOrDefault(from.name(), List.of()), topic, ends);
+            if (verdict instanceof Verdict.Undecided undecided) {
+                problems.put(from.name(), undecided.reason());
+            } else if (verdict instanceof Verdict.Diverged diverged) {
+                adopt(topic, from, 0, diverged.reason(), "cannot fail back: " + diverged.reason());
+            } else {
+                adopt(topic, from, LinkPlan.epochBase(from), "", "continues it as a mirror of its promoted copy");
+            }
+        }
+    }
+
+    private void adopt(Topic topic, SourceTopic from, int epochBase, String failure, String event) {
+        steps.add(new Step(
+                from.name(),
+                MirrorCommands.adopt(topic, plan.link().name(), plan.origin(from), epochBase, failure),
+                event));
+    }
+
     private void update(Topic topic, Collection<MirrorPartitionState> states) {
         String name = LinkPlan.origin(topic).name();
         String failure = plan.failure(topic, states);
@@ -93,13 +136,12 @@ final class TopicSync {
             steps.add(new Step(name, MirrorCommands.fail(topic, failure), event));
             return;
         }
-        SourceTopic source = plan.sourceOf(topic);
-        if (source == null || !topic.mode().isMirroring() || plan.link().paused()) {
+        SourceTopic from = plan.sourceOf(topic);
+        if (from == null || !topic.mode().isMirroring() || plan.link().paused()) {
             return;
         }
-        Shape shape = LinkPlan.nextShape(topic, source, settings.get(name));
-        if (shape != null
-                && fits(source, source.partitions() - topic.partitions().size())) {
+        Shape shape = LinkPlan.nextShape(topic, from, settings.get(name));
+        if (shape != null && fits(from, from.partitions() - topic.partitions().size())) {
             steps.add(new Step(
                     name,
                     MirrorCommands.follow(topic, shape),

@@ -32,6 +32,7 @@ public record MirrorParts(Mirroring mirroring, Runnable whenRegistered) {
                 parts.add("mirror fetchers", new MirrorFetchers(built.core(), open, host.metrics(), time));
         LinkServices services = new LinkServices(
                 built.core().topics(),
+                built.core().queues().admin(),
                 sources,
                 new PartitionStates(built.commands().router(), fetchers::progress),
                 host.environment().random(),
