@@ -1,0 +1,341 @@
+package io.millrace.it.site;
+
+import static io.millrace.it.site.Site.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.millrace.client.BrowsedMessage;
+import io.millrace.client.ErasureReceipt;
+import io.millrace.client.MirrorTopic;
+import io.millrace.client.MirrorTopic.State;
+import io.millrace.client.NewTopic;
+import io.millrace.client.PartitionDescription;
+import io.millrace.client.PoisonException;
+import io.millrace.client.QueueMessage;
+import io.millrace.client.QueueSettings;
+import io.millrace.client.QueueWorker;
+import io.millrace.client.RecordMetadata;
+import io.millrace.client.RetryAfterException;
+import io.millrace.client.StartAt;
+import io.millrace.testing.ByteSearch;
+import io.millrace.testing.FullStage;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Moves topics between two Millrace brokers, as planned and after a loss. The longer tests run only with
+ * {@code -Dmillrace.switches=N}, the number of times that a topic changes sites.
+ */
+@FullStage
+@Timeout(400)
+@SuppressWarnings("try")
+class TwoSitesIT {
+    private static final int SWITCHES = Integer.getInteger("millrace.switches", 2);
+    private static final String TOPIC = "orders";
+
+    private Site east;
+    private Site west;
+
+    @BeforeEach
+    void start(@TempDir Path home) throws IOException {
+        east = new Site(home, "east");
+        west = new Site(home, "west");
+    }
+
+    @AfterEach
+    void stop() {
+        west.close();
+        east.close();
+    }
+
+    @Test
+    void aTopicWithTransactionsChangesSitesWithoutANewCopy() {
+        String eastId = east.admin().createTopic(NewTopic.of(TOPIC, 2)).id();
+        west.mirrors().create(east.everything());
+        west.awaitState(east.link(), TOPIC, State.MIRRORING);
+        String westId = west.admin().describeTopic(TOPIC).id();
+        east.mirrors().create(west.everything());
+
+        List<String> committed = new ArrayList<>();
+        List<String> consumed = new ArrayList<>();
+        for (int round = 0; round < SWITCHES; round++) {
+            Site from = round % 2 == 0 ? east : west;
+            Site to = round % 2 == 0 ? west : east;
+            to.awaitState(from.link(), TOPIC, State.MIRRORING);
+            try (KafkaProducer<String, String> producer = producer(from)) {
+                transact(producer, round + " aborted", false);
+                committed.addAll(transact(producer, round + " committed", true));
+                consumed.addAll(consume(from));
+                List<String> last = begin(producer, round + " last");
+                from.admin().setReadOnly(TOPIC, true);
+                assertThat(to.mirrors().promote(from.link(), List.of(TOPIC)).blockers())
+                        .as("a transaction is open")
+                        .isNotEmpty();
+                producer.commitTransaction();
+                committed.addAll(last);
+
+                // Its abort must leave no marker, which would be a late write and prevent the failback.
+                producer.beginTransaction();
+                assertThatThrownBy(producer.send(new ProducerRecord<>(TOPIC, "refused"))::get)
+                        .hasCauseInstanceOf(PolicyViolationException.class);
+                to.promote(from, TOPIC);
+                producer.abortTransaction();
+            }
+            assertThat(to.ends(TOPIC)).isEqualTo(from.ends(TOPIC));
+        }
+        Site last = SWITCHES % 2 == 0 ? east : west;
+        consumed.addAll(consume(last));
+
+        assertThat(consumed).containsExactlyInAnyOrderElementsOf(committed);
+        assertThat(east.read(TOPIC)).containsExactlyInAnyOrderElementsOf(committed);
+        assertThat(west.read(TOPIC)).containsExactlyInAnyOrderElementsOf(committed);
+        assertThat(east.admin().describeTopic(TOPIC).id()).isEqualTo(eastId);
+        assertThat(west.admin().describeTopic(TOPIC).id()).isEqualTo(westId);
+        System.out.println(
+                "mirror: " + SWITCHES + " changes of site under transactions without a new copy; a group read "
+                        + consumed.size() + " of " + committed.size() + " committed records, each once");
+    }
+
+    private static KafkaProducer<String, String> producer(Site site) {
+        KafkaProducer<String, String> producer = new KafkaProducer<>(
+                Map.of("bootstrap.servers", site.kafkaAddress(), "transactional.id", "shop"),
+                new StringSerializer(),
+                new StringSerializer());
+        producer.initTransactions();
+        return producer;
+    }
+
+    private static List<String> transact(KafkaProducer<String, String> producer, String name, boolean commits) {
+        List<String> values = begin(producer, name);
+        if (commits) {
+            producer.commitTransaction();
+        } else {
+            producer.abortTransaction();
+        }
+        return values;
+    }
+
+    private static List<String> begin(KafkaProducer<String, String> producer, String name) {
+        producer.beginTransaction();
+        List<String> values =
+                IntStream.range(0, 20).mapToObj(i -> name + " " + i).toList();
+        for (int i = 0; i < values.size(); i++) {
+            var unused = producer.send(new ProducerRecord<>(TOPIC, i % 2, null, values.get(i)));
+        }
+        producer.flush();
+        return values;
+    }
+
+    /** Reads from the group's offsets to the end, and commits. */
+    private static List<String> consume(Site site) {
+        List<TopicPartition> partitions = List.of(new TopicPartition(TOPIC, 0), new TopicPartition(TOPIC, 1));
+        List<String> values = new ArrayList<>();
+        try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(
+                Map.of(
+                        "bootstrap.servers", site.kafkaAddress(),
+                        "group.id", "billing",
+                        "enable.auto.commit", "false",
+                        "auto.offset.reset", "earliest",
+                        "fetch.max.wait.ms", "50",
+                        "isolation.level", "read_committed"),
+                new StringDeserializer(),
+                new StringDeserializer())) {
+            consumer.assign(partitions);
+            await().until(() -> {
+                consumer.poll(Duration.ofMillis(50)).forEach(record -> values.add(record.value()));
+                return partitions.stream().map(consumer::position).toList().equals(site.ends(TOPIC));
+            });
+            consumer.commitSync();
+        }
+        return values;
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "millrace.switches", matches = "\\d+")
+    void aFailoverReportsEveryMissingRecordAndTheOldSiteKeepsThem() {
+        east.admin().createTopic(NewTopic.of(TOPIC, 2));
+        east.admin().addPartitions(TOPIC, 3);
+        east.write(TOPIC, values("copied"));
+        west.mirrors().create(east.everything());
+        west.awaitCopy(east, TOPIC);
+        assertThat(keyRanges(west)).isEqualTo(keyRanges(east));
+
+        west.close();
+        List<RecordMetadata> missing = east.write(TOPIC, values("missing"));
+        east.close();
+        west.start();
+        await().ignoreExceptions()
+                .until(() -> west.mirrors().failOverAll(east.link()).isComplete());
+        west.write(TOPIC, values("new"));
+        assertThat(west.read(TOPIC)).hasSize(60).noneMatch(value -> value.startsWith("missing"));
+
+        east.start();
+        await().untilAsserted(() -> {
+            List<MirrorTopic.Partition> reported =
+                    west.mirrors().describe(east.link(), TOPIC).partitions();
+            assertThat(reported.stream().mapToLong(TwoSitesIT::missing).sum()).isEqualTo(missing.size());
+            assertThat(missing)
+                    .allSatisfy(record -> assertThat(record.offset())
+                            .isGreaterThanOrEqualTo(reported.get(record.partition())
+                                    .promotionOffset()
+                                    .orElseThrow())
+                            .isLessThan(
+                                    reported.get(record.partition()).sourceEnd().orElseThrow()));
+        });
+
+        east.admin().setReadOnly(TOPIC, true);
+        east.mirrors().create(west.everything());
+        String problem = east.awaitState(west.link(), TOPIC, State.FAILED).problem();
+        assertThat(problem).contains("diverged", "of partition 0", "of partition 1", "of partition 2");
+        String save = problem.substring(problem.indexOf("'millrace ") + "'millrace ".length(), problem.indexOf("'. "));
+        assertThat(east.run(save.split(" ", -1)))
+                .hasSize((int)
+                        missing.stream().filter(one -> one.partition() == 0).count())
+                .allMatch(line -> line.contains("missing"));
+
+        east.admin().deleteTopic(TOPIC);
+        east.awaitCopy(west, TOPIC);
+        assertThat(east.read(TOPIC)).containsExactlyInAnyOrderElementsOf(west.read(TOPIC));
+        System.out.println("mirror: after a failover with lag, the reported ranges are the " + missing.size()
+                + " acknowledged records that are missing");
+    }
+
+    private static long missing(MirrorTopic.Partition partition) {
+        return partition.sourceEnd().orElse(0) - partition.promotionOffset().orElseThrow();
+    }
+
+    private static String[] values(String name) {
+        return IntStream.range(0, 30).mapToObj(i -> name + " " + i).toArray(String[]::new);
+    }
+
+    private static List<List<Long>> keyRanges(Site site) {
+        List<PartitionDescription> partitions =
+                site.admin().describeTopic(TOPIC).partitions();
+        return partitions.stream()
+                .map(one -> List.of(one.keyLow(), one.keyHigh()))
+                .toList();
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "millrace.switches", matches = "\\d+")
+    void aKeyThatIsErasedAtBothSitesLeavesBothDisks() {
+        String secret = "customer-4711-who-wants-to-be-forgotten";
+        east.admin().createTopic(NewTopic.of(TOPIC, 1));
+        east.write(TOPIC, "before", secret, "after");
+        assertThat(erase(east, "nothing").links()).isEmpty();
+        west.mirrors().create(east.everything());
+        west.awaitCopy(east, TOPIC);
+
+        assertThat(erase(east, secret).links()).singleElement().asString().endsWith("/from-east");
+        assertThat(ByteSearch.filesWith(west.data(), secret)).isNotEmpty();
+        assertThat(erase(west, secret).records()).isEqualTo(1);
+
+        east.write(TOPIC, "later");
+        west.awaitCopy(east, TOPIC);
+        assertThat(west.read(TOPIC)).containsExactly("before", "after", "later");
+        assertThat(ByteSearch.filesWith(east.data(), secret)).isEmpty();
+        assertThat(ByteSearch.filesWith(west.data(), secret)).isEmpty();
+        System.out.println("mirror: a key that is erased at both sites is on neither disk; the receipt names the link");
+    }
+
+    private static ErasureReceipt erase(Site site, String key) {
+        ErasureReceipt receipt = site.admin().eraseKey(TOPIC, key.getBytes(UTF_8), progress -> {});
+        assertThat(receipt.isComplete()).isTrue();
+        return receipt;
+    }
+
+    @Test
+    void aQueueLosesNoUnfinishedMessageAndKeepsItsDelays() {
+        east.admin().createTopic(NewTopic.of(TOPIC, 1));
+        east.client().queues().create("jobs", TOPIC, true, QueueSettings.DEFAULT.withMaxFailures(7));
+        east.write(List.of(Site.record(TOPIC, "delayed").deliveredAfter(Duration.ofHours(1))));
+        east.write(TOPIC, "done", "dead", "retried");
+        try (QueueWorker worker = east.client().work("jobs").handle(TwoSitesIT::handle)) {
+            await().untilAsserted(() -> {
+                assertThat(east.client().queues().dead("jobs", 10)).hasSize(1);
+                assertThat(east.client().queues().returned("jobs", 10)).hasSize(2);
+            });
+        }
+        east.write(TOPIC, "waiting 1", "waiting 2");
+        List<BrowsedMessage> returned = east.client().queues().returned("jobs", 10);
+
+        west.mirrors().create(east.everything());
+        await().until(() -> west.client().queues().list().stream().anyMatch(queue -> !queue.inTransition()));
+        Queue<String> delivered = new ConcurrentLinkedQueue<>();
+        try (QueueWorker worker = west.client().work("jobs").handle(message -> delivered.add(text(message)))) {
+            west.awaitCopy(east, TOPIC);
+            assertThat(west.client().queues().explain("jobs").get(0).message()).contains("until its topic is promoted");
+            assertThatThrownBy(() -> west.client().queues().purge("jobs", StartAt.end()))
+                    .hasMessageContaining("copy from another cluster");
+            east.admin().setReadOnly(TOPIC, true);
+            assertThat(delivered).isEmpty();
+            west.promote(east, TOPIC);
+            await().until(() ->
+                    west.client().queues().describe("jobs").partitions().get(0).acked() >= 2);
+        }
+
+        assertThat(delivered).containsExactlyInAnyOrder("waiting 1", "waiting 2");
+        assertThat(west.client().queues().describe("jobs").queue().settings())
+                .isEqualTo(east.client().queues().describe("jobs").queue().settings());
+        assertUnfinished(west, returned);
+
+        east.mirrors().create(west.everything());
+        east.awaitState(west.link(), TOPIC, State.MIRRORING);
+        west.admin().setReadOnly(TOPIC, true);
+        east.promote(west, TOPIC);
+        assertThat(east.client().queues().describe("jobs").partitions().get(0).pending())
+                .as("the failback has copied that two more messages are finished")
+                .isEqualTo(2);
+        assertUnfinished(east, returned);
+        System.out.println(
+                "mirror: a queue keeps its waiting, delayed, retried and dead messages at both changes of site");
+    }
+
+    private static void assertUnfinished(Site site, List<BrowsedMessage> returned) {
+        assertThat(site.client().queues().dead("jobs", 10))
+                .singleElement()
+                .satisfies(dead -> assertThat(dead.message().lastReason()).contains("no address"));
+        assertThat(site.client().queues().returned("jobs", 10)).zipSatisfy(returned, (copy, original) -> {
+            Instant due = original.dueAt();
+            assertThat(text(copy.message())).isEqualTo(text(original.message()));
+            assertThat(copy.message().failures()).isEqualTo(original.message().failures());
+            assertThat(copy.dueAt()).isBetween(due.minusSeconds(5), due.plus(Duration.ofMinutes(5)));
+        });
+    }
+
+    private static void handle(QueueMessage message) {
+        if (text(message).equals("dead")) {
+            throw new PoisonException("no address");
+        }
+        if (text(message).equals("retried")) {
+            throw RetryAfterException.failed("busy", Duration.ofHours(2));
+        }
+    }
+
+    private static String text(QueueMessage message) {
+        return new String(Objects.requireNonNull(message.value()), UTF_8);
+    }
+}
