@@ -36,6 +36,7 @@ import io.millrace.objects.format.SnapshotWriter;
 import io.millrace.objects.store.DirectoryStore;
 import io.millrace.replication.state.snapshot.SnapshotMerge;
 import io.millrace.time.Time;
+import io.millrace.v1.DeleteTopicRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -127,6 +128,28 @@ class RestoreTopicTest {
     }
 
     @Test
+    void clientsOfADeletedTopicAreToldHowToContinueAfterItsRestore() {
+        try (Producer producer = client.newProducer();
+                MillraceClient reader = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort());
+                Consumer consumer = reader.newConsumer()) {
+            producer.send(record("orders", "a")).join();
+            consumer.assign("orders");
+            SOON.until(() -> !consumer.poll(Duration.ofMillis(10)).isEmpty());
+            Instant beforeDeletion = backUp();
+            var unused = broker.admin()
+                    .deleteTopic(
+                            DeleteTopicRequest.newBuilder().setName("orders").build());
+            restore(backups, Restore.topic("orders", "orders").at(beforeDeletion));
+
+            assertThatThrownBy(() -> producer.send(record("orders", "b")).join())
+                    .hasMessageContaining("it has a new ID: send the records again");
+            producer.send(record("orders", "b")).join();
+            assertRefused(() -> consumer.poll(Duration.ofMinutes(1)), ErrorCode.UNKNOWN_TOPIC, "");
+            assertThat(committed(reader, "orders")).containsExactly("a", "b");
+        }
+    }
+
+    @Test
     void recordsThatAreOlderThanTheirRetentionGetTheRestOfIt() {
         send(client, "orders", "a");
         backUp();
@@ -196,8 +219,22 @@ class RestoreTopicTest {
         assertThat(repository().lockIds()).isEmpty();
 
         restore(backups, COPY.skippingDamaged());
+        assertThat(committed(client, "copy")).containsExactly("a", "c");
         send(client, "copy", "e");
         assertThat(committed(client, "copy")).containsExactly("a", "c", "e");
+    }
+
+    @Test
+    void aPruneDeletesTheLockOfARestoreAndWhatItKept() {
+        send(client, "orders", "a");
+        client.admin().createTopic(NewTopic.of("other", 1));
+        backUp();
+        restore(backups, Restore.topic("other", "copy"));
+        assertThat(repository().lockIds()).hasSize(1);
+        client.admin().deleteTopic("orders");
+
+        assertThat(backups.prune().locks()).isEmpty();
+        assertThat(repository().packs()).isEmpty();
     }
 
     @Test
@@ -245,6 +282,9 @@ class RestoreTopicTest {
         }
         Restore before = COPY.at(backUp());
         client.admin().eraseKey("orders", key, progress -> {});
+        assertThat(committed(client, "orders"))
+                .as("a consumer reaches the log end")
+                .isEmpty();
 
         assertRefused(() -> backups.plan(before), ErrorCode.INVALID_REQUEST, "--with-erased-records");
         backUp();

@@ -1,5 +1,6 @@
 package io.millrace.tiered.backup;
 
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.common.Faults;
@@ -9,6 +10,7 @@ import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.storage.PackId;
 import io.millrace.tiered.gc.CollectionRules;
 import io.millrace.tiered.gc.GarbageCollector;
 import io.millrace.tiered.gc.PackSurvey;
@@ -41,8 +43,17 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
     void run() {
         Repository repository = ownership().writable();
         long keptLast = term.state().oldestKept();
+        long written = status.newestNumber();
         List<ManifestId> points = ownership().checkedManifests(repository, keptLast);
         status.locks(repository);
+        if (points.stream().allMatch(point -> point.number() < written)) {
+            // An idle cluster would take no other one.
+            LOG.warn(
+                    "Restore point {} is missing in repository {}; the next backup replaces it",
+                    written,
+                    repository.id());
+            backups.forgetSnapshots();
+        }
         if (points.isEmpty()) {
             return;
         }
@@ -64,20 +75,20 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
         if (oldest != null) {
             collect(repository, repository.manifest(oldest));
         }
-        requireNoLoss(repository, survey);
+        requireNoLoss(survey);
     }
 
-    private static void requireNoLoss(Repository repository, PackSurvey survey) {
+    private void requireNoLoss(PackSurvey survey) {
         if (!survey.lost().isEmpty()) {
+            PackId first = survey.lost().get(0);
             throw Faults.failed(
                     ErrorCode.CORRUPT,
                     Repositories.RESOURCE,
                     "Packs of the newest restore point are missing or truncated: "
                             + survey.lost().size() + ", such as "
-                            + repository.packKey(
-                                    Repositories.objectId(survey.lost().get(0)))
-                            + ". Records that are still local are uploaded again. To list the others, run:"
-                            + " millrace verify");
+                            + services.repositories().get(first.repository()).packKey(Repositories.objectId(first))
+                            + ". Records that are still local are uploaded again. To list the affected records, run:"
+                            + " millrace backup restore --dry-run");
         }
     }
 
@@ -109,18 +120,24 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
                 throw Faults.unavailable(Repositories.RESOURCE, "The cluster has changed its repository. Try again.");
             }
         };
-        long deleted = new GarbageCollector(repository, number(repository), check).collect(oldest, () -> {
+        Runnable commit = () -> {
             check.run();
             term.change(BackupCommand.newBuilder().setKeepFrom(oldest.id().number()));
             status.kept(oldest.id());
-        });
+        };
+        long deleted = new GarbageCollector(repository, number(repository), check).collect(oldest, commit);
         if (deleted > 0) {
             LOG.info(
                     "Deleted {} objects that precede restore point {}",
                     deleted,
                     oldest.id().number());
         }
-        ownership().unlockUnused(oldest);
+        BackupState state = term.state();
+        ownership().locks().releaseUnused(state, oldest, () -> {
+            commit.run(); // a former leader would not know of a new restore
+            return term.state().restore().equals(state.restore());
+        });
+        status.locks(repository);
     }
 
     private int number(Repository repository) {
@@ -142,7 +159,7 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
             PackSurvey survey = survey(repository, point, 0);
             if (survey.erased().isEmpty()) {
                 backups.vacate(survey.vacated());
-                requireNoLoss(repository, survey); // an earlier restore point may still have those records
+                requireNoLoss(survey); // an earlier restore point may still have those records
                 break;
             }
             stalls = survey.erased().size() < fewest ? 0 : stalls + 1;
@@ -164,6 +181,5 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
             var unused = ownership().checkedManifests(repository, Long.MAX_VALUE);
             collect(repository, point);
         }
-        status.locks(repository);
     }
 }
