@@ -24,26 +24,12 @@ done
 [[ "$SIZE" =~ ^[1-9][0-9]{0,3}$ ]] || { echo "--size takes a percentage, such as 10." >&2; exit 2; }
 
 . integration-tests/show/common.sh
+. integration-tests/show/maven.sh
 
 # The keys of the S3 server that the tests start, for broker processes.
 export AWS_ACCESS_KEY_ID=testkey AWS_SECRET_ACCESS_KEY=testsecret
 unset AWS_SESSION_TOKEN
-RUNS=0
-
-tests() { # MODULE CLASS[#METHOD] MAVEN-OPTION...: prints the figures, and fails unless the tests ran and passed
-  local class="${2%%#*}" log status select=(-Dtest="$2" -Dit.test=None)
-  log="$OUT/$((++RUNS))-$class.log"
-  [[ "$class" == *IT ]] && select=(-Dtest=None -Dit.test="$2")
-  ./mvnw -B -pl "$1" -am verify "${select[@]}" -Dsurefire.failIfNoSpecifiedTests=false \
-    -Dfailsafe.failIfNoSpecifiedTests=false -Dmillrace.backup="$SIZE" "${@:3}" > "$log" 2>&1
-  status=$?
-  sed -n 's/^backup: /  /p' "$log"
-  [ "$status" = 0 ] && grep -qE "Tests run: [1-9].*Skipped: 0.*\.$class\b" "$log"
-}
-
-point() { # NUMBER TITLE
-  wanted "$1" && title "$1. $2"
-}
+FIGURES=backup OPTIONS=(-Dmillrace.backup="$SIZE")
 
 s3() { # STORE: the option that selects it
   if [ "$1" = s3 ]; then echo -Dmillrace.s3=true; else echo -Dmillrace.s3=false; fi
@@ -112,9 +98,4 @@ if point 9 "Formats"; then
   tests $SERVER BackupFormatTest && tests $SERVER 'RestoreClusterTest#restoresTheGoldenBackup'
   verdict $? "an independent reader reads a topic, and the golden backup is restored"
 fi
-
-if [ "$FAILED" != 0 ]; then
-  trap - EXIT
-  echo "Logs: $OUT"
-fi
-exit "$FAILED"
+finish
