@@ -87,7 +87,7 @@ public final class ForkedCluster implements AutoCloseable {
             @Nullable UnaryOperator<ClientConfig.Builder> login,
             Map<Integer, List<String>> wrappers,
             List<String> brokerOptions) {
-        this.wrappers = wrappers;
+        this.wrappers = new HashMap<>(wrappers);
         this.kafka = kafka;
         this.directory = directory;
         if (lib != null) {
@@ -186,6 +186,11 @@ public final class ForkedCluster implements AutoCloseable {
     /** Brokers that start from now on have this heap, such as 256m. */
     public void useHeap(String size) {
         heap = size;
+    }
+
+    /** From its next start on a broker runs under this command; empty: none. */
+    public void runUnder(int id, List<String> command) {
+        wrappers.put(id, command);
     }
 
     /** Brokers that start from now on also have these settings, each as key=value. */

@@ -34,7 +34,8 @@ public final class ProcessCost {
         return least;
     }
 
-    private static long cpuNanos(List<Long> pids) {
+    /** Returns the CPU time that some processes have used together. */
+    public static long cpuNanos(List<Long> pids) {
         return pids.stream()
                 .map(pid -> ProcessHandle.of(pid)
                         .orElseThrow()

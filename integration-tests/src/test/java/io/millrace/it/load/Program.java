@@ -55,6 +55,10 @@ public final class Program implements AutoCloseable {
         await().atMost(DEADLINE).untilAsserted(() -> assertThat(output()).contains(text));
     }
 
+    public long pid() {
+        return process.pid();
+    }
+
     public boolean isAlive() {
         return process.isAlive();
     }
