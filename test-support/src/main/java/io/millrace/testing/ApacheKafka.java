@@ -31,6 +31,7 @@ public final class ApacheKafka implements AutoCloseable {
 
     private static final String HOST = "127.0.0.1";
     private static final Duration DEADLINE = Duration.ofMinutes(3);
+    private static final Duration POLL = Duration.ofMillis(100);
     private static final String DEFAULTS = """
             controller.listener.names=CONTROLLER
             listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL
@@ -251,9 +252,8 @@ public final class ApacheKafka implements AutoCloseable {
     }
 
     private void awaitListener(int node) {
-        long deadline = System.nanoTime() + DEADLINE.toNanos();
-        while (!accepts(ports.get(node))) {
-            if (endsWithin(process(node), Duration.ofMillis(100)) || System.nanoTime() - deadline > 0) {
+        for (long polls = 0; !accepts(ports.get(node)); polls++) {
+            if (endsWithin(process(node), POLL) || polls > DEADLINE.dividedBy(POLL)) {
                 throw failure(node, "did not start");
             }
         }
