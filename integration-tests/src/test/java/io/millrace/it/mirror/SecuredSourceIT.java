@@ -117,7 +117,10 @@ final class SecuredSourceIT {
         assertRefused("--source ../x", create(broker, administrator, "bad", "../x"), "name");
 
         SecuredForkedBroker.Login user = broker.user("bob", Access.Method.PASSWORD);
-        assertRefused("another user", create(broker, user, "bad", "plain"), "administrator");
+        // With this permission the client gets as far as the creation.
+        var monitor = new Access.Rule(false, "user:bob", "", Access.Kind.CLUSTER, "", false, Access.Operation.MONITOR);
+        broker.admin().access().addRules(List.of(monitor));
+        assertRefused("another user", create(broker, user, "bad", "plain"), "Only administrators");
         assertThat(broker.admin().admin().mirrors().list()).hasSize(2);
     }
 
