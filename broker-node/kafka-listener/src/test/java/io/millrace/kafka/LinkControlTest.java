@@ -147,6 +147,11 @@ class LinkControlTest {
             awaitLogEnd(mirrors, 3);
             assertThatThrownBy(() -> mirrors.delete("old")).hasMessageContaining("still mirrors topic orders");
 
+            east.admin().createTopic(NewTopic.of("taken", 1));
+            west.admin().createTopic(NewTopic.of("taken", 1));
+            soon().untilAsserted(() -> assertThat(mirrors.promoteAll("old").blockers())
+                    .anyMatch(one -> one.topic().equals("taken") && one.reason().contains("already exists")));
+
             point("west", target);
             soon().untilAsserted(() -> {
                 assertThat(mirrors.describe("old").link().paused()).isTrue();

@@ -100,8 +100,19 @@ final class GroupCopy {
         Map<UUID, Integer> counts = new HashMap<>();
         SortedMap<String, String> problems = new TreeMap<>();
         for (List<String> some : Lists.partition(names, GROUPS_AT_ONCE)) {
-            var read = source.offsets(some, scope == Scope.FINAL);
+            var read = source.offsets(some, false);
             problems.putAll(read.problems());
+            if (scope == Scope.FINAL) {
+                // The transactions of a group that reads only other topics must not delay these.
+                read = source.offsets(
+                        Maps.filterValues(
+                                        read.values(),
+                                        offsets -> !positions(offsets, bySourceName)
+                                                .isEmpty())
+                                .keySet(),
+                        true);
+                problems.putAll(read.problems());
+            }
             List<Offsets> all = read.values().entrySet().stream()
                     .map(group -> new Offsets(group.getKey(), positions(group.getValue(), bySourceName)))
                     .filter(group -> !group.positions().isEmpty())

@@ -50,6 +50,10 @@ public final class LinkController implements AutoCloseable {
     @GuardedBy("this")
     private final Map<String, LinkWorker> workers = new HashMap<>();
 
+    /** Closed workers whose last round may still run. */
+    @GuardedBy("this")
+    private final List<LinkWorker> ending = new ArrayList<>();
+
     @GuardedBy("this")
     private boolean isClosed;
 
@@ -83,8 +87,10 @@ public final class LinkController implements AutoCloseable {
             if (!worker.serves(links.get(worker.link().name()), term)) {
                 workers.remove(worker.link().name());
                 worker.close();
+                ending.add(worker);
             }
         }
+        ending.removeIf(LinkWorker::hasEnded);
         for (LinkEntry link : links.values()) {
             if (!workers.containsKey(link.name())) {
                 LinkWorker worker = new LinkWorker(services, link, term);
@@ -162,9 +168,11 @@ public final class LinkController implements AutoCloseable {
         positionsAges.accept(ages);
     }
 
+    /** Waits for the workers, which must not read shards that are being closed. */
     @Override
     public synchronized void close() {
         isClosed = true;
         var unused = refresh();
+        ending.forEach(LinkWorker::awaitEnd);
     }
 }

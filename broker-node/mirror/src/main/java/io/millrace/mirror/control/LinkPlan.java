@@ -24,6 +24,7 @@ import io.millrace.mirror.source.SourceSettings;
 import io.millrace.mirror.source.SourceTopic;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -49,6 +50,21 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
                 .filter(topic -> !details(topic).getIsMirror() && !isCreated(topic))
                 .sorted(Comparator.comparing(SourceTopic::name))
                 .toList();
+    }
+
+    /** Returns why matching topics of the source are not mirrored, by their names there. */
+    Map<String, String> uncopied() {
+        Map<String, String> reasons = new HashMap<>(Maps.filterKeys(
+                source.problems(), name -> link.matchesTopic(name) && image.topic(link.target(name)) == null));
+        for (SourceTopic topic : pending()) {
+            String obstacle = obstacle(topic);
+            reasons.put(
+                    topic.name(),
+                    obstacle.isEmpty()
+                            ? "the link does not copy it yet. See: millrace mirror describe " + link.name()
+                            : obstacle);
+        }
+        return reasons;
     }
 
     private boolean isCreated(SourceTopic wanted) {

@@ -1,6 +1,7 @@
 package io.millrace.mirror.control;
 
 import com.google.common.collect.Maps;
+import com.google.common.util.concurrent.MoreExecutors;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
@@ -43,13 +44,18 @@ final class LinkWorker implements AutoCloseable {
     /** Time between two rounds that also read all settings, and write unchanged offsets again. */
     private static final Duration FULL_ROUND = Duration.ofSeconds(25);
 
+    private static final Duration END_PATIENCE = Duration.ofSeconds(4);
+
     private final LinkServices services;
     private final LinkEntry link;
     private final long term;
     private final MirrorSource source;
     private final GroupCopy groups;
     private final QueueCopy queues;
-    private final ScheduledExecutorService thread;
+
+    /** One thread runs the rounds. The other closes the source, which may have to wait for a request. */
+    private final ScheduledExecutorService threads;
+
     private final CountDownLatch firstRound = new CountDownLatch(1);
     private final CountDownLatch closed = new CountDownLatch(1);
 
@@ -68,13 +74,13 @@ final class LinkWorker implements AutoCloseable {
         this.source = services.open(link.name(), link.source());
         this.groups = new GroupCopy(services, link, source, term);
         this.queues = new QueueCopy(services.queues(), source, link.prefix());
-        this.thread = Executors.newSingleThreadScheduledExecutor(Threads.named("link-" + link.name()));
+        this.threads = Executors.newScheduledThreadPool(2, Threads.named("link-" + link.name()));
         this.view = LinkView.initial(services.time().millis());
         this.fullRoundNanos = services.nanos().getAsLong();
     }
 
     void start() {
-        var unused = thread.scheduleWithFixedDelay(this::round, 0, ROUND.toMillis(), TimeUnit.MILLISECONDS);
+        var unused = threads.scheduleWithFixedDelay(this::round, 0, ROUND.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     boolean serves(@Nullable LinkEntry other, long otherTerm) {
@@ -259,11 +265,20 @@ final class LinkWorker implements AutoCloseable {
         }
     }
 
-    /** Ends the running round at its next request to the source. */
+    /** Ends the running round at its next request to the source. Does not block; called once. */
     @Override
     public void close() {
         closed.countDown();
-        thread.shutdown();
-        source.close();
+        threads.execute(source::close);
+        threads.shutdown();
+    }
+
+    boolean hasEnded() {
+        return threads.isTerminated();
+    }
+
+    /** Waits for the last round of a closed worker, and interrupts it if it takes long. */
+    void awaitEnd() {
+        var unused = MoreExecutors.shutdownAndAwaitTermination(threads, END_PATIENCE);
     }
 }

@@ -14,7 +14,6 @@ import io.millrace.internal.v1.MirrorCommand;
 import io.millrace.internal.v1.MirrorPartitionState;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourcePartition;
-import io.millrace.mirror.source.SourceTopic;
 import io.millrace.v1.PromoteTopicsRequest;
 import io.millrace.v1.PromoteTopicsResponse;
 import java.time.Duration;
@@ -51,6 +50,9 @@ public final class Promotion {
     /** By the names of topics. */
     private final SortedMap<String, String> blockers = new TreeMap<>();
 
+    /** The requested topics that the link does not copy yet, with the reasons. */
+    private final Map<String, String> uncopied = new HashMap<>();
+
     public Promotion(LinkServices services, LinkEntry link, PromoteTopicsRequest request) {
         this.services = services;
         this.link = link;
@@ -68,15 +70,14 @@ public final class Promotion {
     /** Promotes the topics that have everything from their source. */
     PromoteTopicsResponse promote(LinkWorker worker) {
         try {
-            if (request.getAll() || !mirrored().isEmpty()) {
-                long missingNanos = worker.inTurn(TURN_PATIENCE, () -> attempt(worker));
-                if (missingNanos > 0) {
-                    worker.pause(missingNanos);
-                    var unused = worker.inTurn(TURN_PATIENCE, () -> attempt(worker));
-                }
+            long missingNanos = worker.inTurn(TURN_PATIENCE, () -> attempt(worker));
+            if (missingNanos > 0) {
+                worker.pause(missingNanos);
+                var unused = worker.inTurn(TURN_PATIENCE, () -> attempt(worker));
             }
         } catch (FaultException e) {
-            if (LeaderClient.isFailover(e.fault().code()) || mirrored().isEmpty()) {
+            if (LeaderClient.isFailover(e.fault().code())
+                    || (request.getAll() && mirrored().isEmpty())) {
                 throw e;
             }
             mirrored().forEach(topic -> blockers.put(topic.name(), e.fault().message()));
@@ -88,13 +89,13 @@ public final class Promotion {
     private long attempt(LinkWorker worker) {
         blockers.clear();
         LinkPlan plan = worker.syncTopics(true);
-        for (SourceTopic pending : request.getAll() ? plan.pending() : List.<SourceTopic>of()) {
-            if (plan.obstacle(pending).isEmpty()) {
-                blockers.put(
-                        link.target(pending.name()).name(),
-                        "the link has not created the topic yet. See: millrace mirror describe " + link.name());
+        uncopied.clear();
+        plan.uncopied().forEach((sourceName, reason) -> {
+            String name = link.target(sourceName).name();
+            if (request.getAll() || request.getTopicsList().contains(name)) {
+                uncopied.put(name, reason);
             }
-        }
+        });
         List<Topic> complete = check(worker, plan, mirrored());
         List<Topic> quiet = quiet(worker, plan, complete);
         if (!quiet.isEmpty()) {
@@ -215,8 +216,9 @@ public final class Promotion {
         var unused = services.topics().reconciler().await(promoting, services.deadline());
         List<Topic> topics = requested();
         List<Topic> promoted = topics.stream()
-                .filter(topic -> topic.mode().is(Mirror.State.PROMOTED))
+                .filter(topic -> topic.mode().is(Mirror.State.PROMOTED) && !uncopied.containsKey(topic.name()))
                 .toList();
+        blockers.putAll(uncopied);
         request.getTopicsList()
                 .forEach(name -> blockers.putIfAbsent(name, "link " + link.name() + " has no such topic"));
         topics.stream()

@@ -59,6 +59,7 @@ final class LinkPlanTest {
                 LINK, changed(TopicChanges.create(image, ClusterImageTest.topic(1, "taken", 1))), cluster(taken));
 
         assertThat(plan.obstacle(taken)).contains("already exists");
+        assertThat(plan.uncopied()).containsExactly(Map.entry("taken", plan.obstacle(taken)));
     }
 
     @Test
