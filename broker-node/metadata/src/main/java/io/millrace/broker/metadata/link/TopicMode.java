@@ -3,7 +3,7 @@ package io.millrace.broker.metadata.link;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines who writes to a topic: clients, a link, or nobody. Immutable.
+ * Determines whether clients or a link may write to a topic. Immutable.
  *
  * @param mirror null: the topic has never been a mirror
  * @param readOnly neither clients nor a link may write
