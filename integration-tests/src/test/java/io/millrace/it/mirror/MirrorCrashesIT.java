@@ -122,9 +122,9 @@ final class MirrorCrashesIT {
     /** The group commits the end of the source, which is usually above that of the mirror. */
     private static void writeAndCommit(KafkaClients source, BooleanSupplier goesOn) {
         try (var producer = source.producer("linger.ms=50")) {
-            for (long number = 0; goesOn.getAsBoolean(); number += 100) {
-                get(send(producer, number, 100));
-                if (number % 1_000 == 0) {
+            for (long number = 0; goesOn.getAsBoolean(); number += 20) {
+                get(send(producer, number, 20));
+                if (number % 200 == 0) {
                     source.commit(NAME, NAME, source.ends(NAME));
                 }
             }
