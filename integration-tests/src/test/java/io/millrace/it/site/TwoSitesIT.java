@@ -12,8 +12,10 @@ import io.millrace.client.MirrorTopic.State;
 import io.millrace.client.NewTopic;
 import io.millrace.client.PartitionDescription;
 import io.millrace.client.PoisonException;
+import io.millrace.client.QueueDescription;
 import io.millrace.client.QueueMessage;
 import io.millrace.client.QueueSettings;
+import io.millrace.client.QueueSummary;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.RecordMetadata;
 import io.millrace.client.RetryAfterException;
@@ -312,6 +314,55 @@ class TwoSitesIT {
         assertUnfinished(east, returned);
         System.out.println(
                 "mirror: a queue keeps its waiting, delayed, retried and dead messages at both changes of site");
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "millrace.switches", matches = "\\d+")
+    void prefixedQueuesFollowTheirSourceAndDeliverAfterAFailover() {
+        east.admin().createTopic(NewTopic.of(TOPIC, 2));
+        east.admin().createTopic(NewTopic.of("dead", 1));
+        east.client().queues().create("jobs", TOPIC, true, QueueSettings.DEFAULT);
+        east.client().queues().create("deleted", TOPIC, true, QueueSettings.DEFAULT);
+        east.write(TOPIC, values("finished"));
+        assertThat(work(east, "jobs", 30)).hasSize(30);
+        east.write(TOPIC, values("waiting"));
+        west.mirrors().create(east.everything().prefix("east."));
+        await().until(() -> queueNames(west).equals(List.of("east.deleted", "east.jobs")));
+
+        west.client().queues().create("own", "east.orders", true, QueueSettings.DEFAULT);
+        assertThat(work(west, "own", 60)).hasSize(60);
+        east.client().queues().delete("deleted", false);
+        east.client().queues().alter("jobs", QueueSettings.DEFAULT.withDeadLetterTopic("dead"));
+        await().untilAsserted(() -> {
+            QueueDescription copy = west.client().queues().describe("east.jobs");
+            assertThat(queueNames(west)).containsExactly("east.jobs", "own");
+            assertThat(copy.queue().settings().deadLetterTopic()).isEqualTo("east.dead");
+            assertThat(copy.partitions().stream()
+                            .mapToLong(QueueDescription.Partition::pending)
+                            .sum())
+                    .isEqualTo(30);
+        });
+
+        east.close();
+        await().until(() -> west.mirrors().failOverAll(east.link()).isComplete());
+        assertThat(work(west, "east.jobs", 30)).containsExactlyInAnyOrder(values("waiting"));
+        System.out.println("mirror: after a failover, a queue delivers its 30 waiting messages and no finished one");
+    }
+
+    private static List<String> queueNames(Site site) {
+        return site.client().queues().list().stream().map(QueueSummary::name).toList();
+    }
+
+    /** Returns the messages that a worker receives until at least this number is acked. */
+    private static List<String> work(Site site, String queue, int count) {
+        Queue<String> delivered = new ConcurrentLinkedQueue<>();
+        try (QueueWorker worker = site.client().work(queue).handle(message -> delivered.add(text(message)))) {
+            await().until(() -> site.client().queues().describe(queue).partitions().stream()
+                            .mapToLong(QueueDescription.Partition::acked)
+                            .sum()
+                    >= count);
+        }
+        return List.copyOf(delivered);
     }
 
     private static void assertUnfinished(Site site, List<BrowsedMessage> returned) {
