@@ -25,6 +25,7 @@ import io.millrace.testing.FreePorts;
 import io.millrace.time.Time;
 import java.io.IOException;
 import java.io.Writer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -204,6 +205,10 @@ class MirrorSourceTest {
     @Test
     void anInvalidFileIsNamedWithoutItsContent() throws IOException {
         assertFails(ErrorCode.INVALID_CONFIG, "old.properties does not exist");
+        Files.writeString(directory.resolve("old.properties"), "a=b", StandardCharsets.UTF_16);
+        assertFails(ErrorCode.INVALID_CONFIG, "Save it as UTF-8");
+        Files.writeString(directory.resolve("old.properties"), "\uFEFFbootstrap.servers=no port");
+        assertFails(ErrorCode.INVALID_CONFIG, "HOST:PORT");
         write(Map.of());
         assertFails(ErrorCode.INVALID_CONFIG, "bootstrap.servers is missing");
         write(login("PLAIN"), "bootstrap.servers", SECRET);

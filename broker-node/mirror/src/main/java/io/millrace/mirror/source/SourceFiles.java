@@ -83,7 +83,12 @@ public record SourceFiles(
             if (bytes.length > MAX_FILE_BYTES) {
                 throw invalid(name, "The file " + file + " is larger than 1 MiB. It must contain client properties.");
             }
-            properties.load(new StringReader(new String(bytes, StandardCharsets.UTF_8)));
+            String text = new String(bytes, StandardCharsets.UTF_8);
+            if (text.indexOf(0) >= 0) {
+                throw invalid(name, "The file " + file + " is UTF-16 or binary. Save it as UTF-8.");
+            }
+            // A byte order mark would become part of the first key, which may be the one that enables TLS.
+            properties.load(new StringReader(text.startsWith("\uFEFF") ? text.substring(1) : text));
         } catch (IOException e) {
             throw invalid(name, "The file " + file + " cannot be read (" + e + "). Check its permissions.");
         } catch (IllegalArgumentException e) {
