@@ -8,6 +8,7 @@ import org.slf4j.LoggerFactory;
 final class CopyProgress {
     private static final Logger LOG = LoggerFactory.getLogger(CopyProgress.class);
     private static final long NONE = -1;
+    private static final long LONG_STALL_MILLIS = 30_000;
 
     private final PendingSweep sweep = new PendingSweep();
     private final String name;
@@ -22,6 +23,12 @@ final class CopyProgress {
     private long goal = NONE;
 
     private long goalMillis;
+
+    /** An offset below the source's end at which it returns nothing, and since when. */
+    private long stalledOffset = NONE;
+
+    private long stalledMillis;
+    private long stableEnd;
     private long holeMillis;
     private long lostOffsets;
     private long skippedFrom;
@@ -52,10 +59,33 @@ final class CopyProgress {
     void seen(long end, long nowMillis) {
         sourceEnd = end;
         sourceEndMillis = nowMillis;
-        if (goal == NONE) {
+        if (goal == NONE || end < goal) {
             goal = end;
             goalMillis = nowMillis;
         }
+    }
+
+    /** Notes the result of a fetch, after {@link #seen}. */
+    void fetched(long offset, boolean hasBatches, long lastStableOffset) {
+        long stalled = hasBatches || offset >= sourceEnd ? NONE : offset;
+        if (stalled != stalledOffset) {
+            stalledOffset = stalled;
+            stalledMillis = sourceEndMillis;
+        }
+        stableEnd = lastStableOffset;
+    }
+
+    /** Returns why the source has long withheld the batches below its end; empty: it has not. */
+    private String stall() {
+        if (stalledOffset == NONE || sourceEndMillis - stalledMillis < LONG_STALL_MILLIS) {
+            return "";
+        }
+        return stableEnd <= stalledOffset
+                ? "A transaction at the source is still open at offset " + stableEnd
+                        + ". Only committed records are copied, so commit or abort it."
+                : "The source returns no batch for offsets " + stalledOffset + "-" + (stableEnd - 1)
+                        + ", probably because compaction has removed them. The copy continues with the next record"
+                        + " that is written to the partition.";
     }
 
     /** Notes offsets that the source deleted before they were copied. A new partition has lost nothing. */
@@ -106,7 +136,8 @@ final class CopyProgress {
     }
 
     MirrorProgress with(String problem, String failure) {
+        String shown = problem.isEmpty() ? stall() : problem;
         return new MirrorProgress(
-                sourceEnd, sourceEndMillis, caughtUpMillis, lostOffsets, sweep.remainder() != null, problem, failure);
+                sourceEnd, sourceEndMillis, caughtUpMillis, lostOffsets, sweep.remainder() != null, shown, failure);
     }
 }

@@ -125,6 +125,9 @@ public final class MirrorFetchers implements AutoCloseable {
         }
         led = now;
         assign(now.values().stream().filter(LedPartition::isCopied).toList());
+        now.values().stream()
+                .filter(partition -> !partition.isCopied())
+                .forEach(partition -> partition.copy().settle());
         reports.report(now.values());
         metrics.publish(now.values());
         if (!isSweeping) {

@@ -89,8 +89,8 @@ final class PartitionCopy {
         return origin;
     }
 
-    /** Takes the results of writes, and starts again after a failure. */
-    synchronized void advance() {
+    /** Takes the results of writes. */
+    synchronized void settle() {
         long before = writes.storedEnd();
         Fault fault = writes.settle();
         if (fault != null && isStarted) {
@@ -99,10 +99,15 @@ final class PartitionCopy {
         } else if (isStarted && writes.storedEnd() > before) {
             problem = "";
         }
+        progress.stored(writes.storedEnd());
+    }
+
+    /** As {@link #settle}. Then starts again after a failure, and follows the source's log start. */
+    synchronized void advance() {
+        settle();
         if (!isStarted && writes.isIdle() && isDue()) {
             start();
         }
-        progress.stored(writes.storedEnd());
         if (isStarted && failure.isEmpty()) {
             writes.trimTo(sourceStart);
         }
@@ -274,6 +279,7 @@ final class PartitionCopy {
             progress.passedHole(writes.end(), log.tombstoneMillis(), time.millis());
         }
         progress.seen(bounds.logEnd(), time.millis());
+        progress.fetched(request.offset(), writes.end() > end, bounds.lastStableOffset());
         sourceStart = Math.max(sourceStart, bounds.logStart());
         CommittedBatches.Defect defect = read.defect();
         if (defect == null) {

@@ -7,11 +7,14 @@ import io.millrace.error.FaultException;
 import io.millrace.mirror.copy.PendingSweep.Remainder;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceReader;
+import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.clean.Erasure;
 import io.millrace.replication.read.MirrorStatus;
 import io.millrace.replication.state.mode.WriteMode;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -26,10 +29,12 @@ import org.slf4j.LoggerFactory;
 final class TombstoneSweeps {
     private static final Logger LOG = LoggerFactory.getLogger(TombstoneSweeps.class);
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final Partitions partitions;
     private final Function<LinkEntry, MirrorSource> sources;
     private final LongSupplier nanos;
+    private final Map<PartitionCopy, Long> failedNanos = new HashMap<>();
 
     TombstoneSweeps(Partitions partitions, Function<LinkEntry, MirrorSource> sources, LongSupplier nanos) {
         this.partitions = partitions;
@@ -38,14 +43,18 @@ final class TombstoneSweeps {
     }
 
     void run(Collection<LedPartition> led) {
+        failedNanos.values().removeIf(failed -> nanos.getAsLong() - failed > PAUSE_NANOS);
         for (LedPartition partition : led) {
-            if (isDue(partition)) {
+            if (isDue(partition) && !failedNanos.containsKey(partition.copy())) {
                 try (MirrorSource source = sources.apply(partition.link());
                         SourceReader reader = source.reader()) {
                     sweep(partition, new SourceLog(reader, partition.copy().origin()));
-                } catch (FaultException e) {
-                    // The partition's copy meets the same problem, and reports it.
-                    LOG.debug("Failed to sweep {}: {}", partition.log().place().resource(), e.fault());
+                } catch (FaultException | InvalidBatchException e) {
+                    failedNanos.put(partition.copy(), nanos.getAsLong());
+                    LOG.warn(
+                            "Failed to remove the records from {} that its source has deleted; will retry: {}",
+                            partition.log().place().resource(),
+                            e.getMessage());
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 }

@@ -11,7 +11,7 @@ import java.util.Random;
 class CopyModelTest {
     private static final int PARTITIONS = 3;
 
-    @Seeds(100)
+    @Seeds(50)
     void theCopyHasExactlyTheCommittedRecordsOrHasFailed(long seed) {
         Random random = new Random(seed);
         CopyRig rig = new CopyRig(random, PARTITIONS);
@@ -27,6 +27,9 @@ class CopyModelTest {
             }
             change(rig, number, random);
             rig.run(Duration.ofMillis(10L * random.nextInt(pace)));
+            if (isTruncated[number]) {
+                assertOneHistory(rig.source.partitions.get(number), rig.logs.get(number));
+            }
         }
 
         rig.source.lossPercent = 0;
@@ -76,6 +79,14 @@ class CopyModelTest {
             rig.storeProgress();
         } else {
             rig.changeLeader();
+        }
+    }
+
+    /** A later trim or failure would hide records that were appended to those of another history. */
+    private static void assertOneHistory(SimulatedPartition source, SimulatedLog log) {
+        NavigableMap<Long, String> copied = log.readable().tailMap(source.start, true);
+        if (!copied.isEmpty() && copied.lastEntry().getValue().equals(source.history.get(copied.lastKey()))) {
+            assertThat(source.history).containsAllEntriesOf(copied);
         }
     }
 

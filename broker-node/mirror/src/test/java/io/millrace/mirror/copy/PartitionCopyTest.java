@@ -1,9 +1,13 @@
 package io.millrace.mirror.copy;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.mirror.source.MirrorSource.Bounds;
+import io.millrace.mirror.source.SourceReader.Fetched;
 import io.millrace.replication.state.mirror.MirrorProgress;
 import java.time.Duration;
+import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -175,6 +179,59 @@ class PartitionCopyTest {
         rig.changeLeader();
 
         assertThat(run().needsSweep()).isTrue();
+    }
+
+    @Test
+    void aTransactionThatStaysOpenIsReported() {
+        source.produce(1);
+        source.produce(7, 1);
+        assertThat(run().problem()).isEmpty();
+        rig.run(Duration.ofSeconds(30));
+        assertThat(run().problem()).contains("still open at offset 1");
+
+        source.endTransaction(7, true);
+        assertThat(run().problem()).isEmpty();
+    }
+
+    @Test
+    void aResponseThatWasSentBeforeARestartIsNotStored() {
+        run();
+        PartitionCopy copy = rig.copies.get(0);
+        copy.restart();
+        copy.advance();
+        var cluster = rig.source.await(rig.source.cluster(List.of()));
+        copy.locate(cluster);
+        var early = requireNonNull(copy.request(PartitionCopy.Need.BATCHES));
+
+        copy.restart();
+        copy.advance();
+        copy.locate(cluster);
+        assertThat(copy.request(PartitionCopy.Need.BATCHES)).isEqualTo(early);
+        copy.onFetched(early, new Fetched(TestBatches.plain(0, 0, "erased").bytes(), List.of(), new Bounds(0, 1, 1)));
+
+        assertThat(copy.heldBytes()).isZero();
+    }
+
+    @Test
+    void theCopyCatchesUpWithASourceThatLostRecordsWhichWereNotCopied() {
+        log.isFull = true;
+        source.produce(5);
+        run();
+        assertThat(source.electUnclean(new Random(1))).isTrue();
+        log.isFull = false;
+        run();
+
+        assertThat(rig.copies.get(0).behindMillis()).isLessThan(500);
+    }
+
+    @Test
+    void offsetsWithoutBatchesAtTheEndAreReportedButNotSkipped() {
+        source.produce(1);
+        source.end += 2;
+        rig.run(Duration.ofSeconds(30));
+
+        assertThat(run().problem()).contains("no batch for offsets 1-2");
+        assertThat(log.end).isEqualTo(1);
     }
 
     private void produceHole() {

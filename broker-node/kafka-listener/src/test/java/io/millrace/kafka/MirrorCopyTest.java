@@ -1,0 +1,194 @@
+package io.millrace.kafka;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.millrace.client.Admin;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.MirrorTopic;
+import io.millrace.client.Mirrors;
+import io.millrace.client.NewLink;
+import io.millrace.client.NewTopic;
+import io.millrace.client.Quotas;
+import io.millrace.testing.FullStage;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A link between two brokers. Each test has its own link, named as its topic. */
+@Timeout(240)
+@FullStage
+class MirrorCopyTest {
+    private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(90));
+    private static KafkaBroker source;
+    private static KafkaBroker mirror;
+    private static MillraceClient sourceClient;
+    private static MillraceClient mirrorClient;
+    private static KafkaProducer<String, String> producer;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) throws IOException {
+        source = KafkaBroker.start(directory.resolve("source"));
+        Files.writeString(directory.resolve("old.properties"), "bootstrap.servers=127.0.0.1:" + source.port());
+        mirror = KafkaBroker.start(directory.resolve("mirror"), "mirror.sources=" + directory);
+        sourceClient = Millrace.connect("127.0.0.1:" + source.grpcPort());
+        mirrorClient = Millrace.connect("127.0.0.1:" + mirror.grpcPort());
+        producer = new KafkaProducer<>(source.clientConfig(), new StringSerializer(), new StringSerializer());
+    }
+
+    @AfterAll
+    static void stop() {
+        producer.close();
+        mirrorClient.close();
+        sourceClient.close();
+        mirror.close();
+        source.close();
+    }
+
+    private static Mirrors mirrors() {
+        return mirrorClient.admin().mirrors();
+    }
+
+    private static void link(String topic, Map<String, String> settings) {
+        sourceClient.admin().createTopic(NewTopic.of(topic, 1).configuredBy(settings));
+        mirrors().create(NewLink.of(topic, "old").topics(topic));
+    }
+
+    private static void send(String topic, String... keys) {
+        for (String key : keys) {
+            var unused = producer.send(new ProducerRecord<>(topic, 0, key, "value"));
+        }
+        producer.flush();
+    }
+
+    private static double metric(String name, String topic) {
+        return mirror.broker()
+                .metrics()
+                .lines()
+                .filter(line -> line.startsWith("millrace_mirror_" + name + "{") && line.contains('"' + topic + '"'))
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .findAny()
+                .orElse(Double.NaN);
+    }
+
+    private static void awaitEnd(String topic, long end) {
+        SOON.ignoreExceptions()
+                .until(() -> mirrors()
+                                .describe(topic, topic)
+                                .partitions()
+                                .get(0)
+                                .logEnd()
+                                .orElse(-1)
+                        == end);
+    }
+
+    private static void pause(String topic) {
+        mirrors().pause(topic);
+        SOON.until(() -> Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().equals("broker-mirror-fetcher-" + topic)));
+    }
+
+    /** Returns the offsets and keys that a reader of uncommitted records gets from the mirror. */
+    private static List<String> read(String topic) {
+        TopicPartition partition = new TopicPartition(topic, 0);
+        List<String> found = new ArrayList<>();
+        try (var consumer =
+                new KafkaConsumer<>(mirror.clientConfig(), new StringDeserializer(), new StringDeserializer())) {
+            consumer.assign(List.of(partition));
+            consumer.seekToBeginning(List.of(partition));
+            long end = consumer.endOffsets(List.of(partition)).getOrDefault(partition, 0L);
+            while (consumer.position(partition) < end) {
+                consumer.poll(Duration.ofMillis(50)).forEach(record -> found.add(record.offset() + record.key()));
+            }
+        }
+        return found;
+    }
+
+    @Test
+    void copiesCommittedRecordsAndFindsOneThatTheSourceHasErased() {
+        link("orders", Map.of());
+        Map<String, Object> config = new HashMap<>(source.clientConfig());
+        config.put("transactional.id", "writer");
+        try (var writer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            writer.initTransactions();
+            writer.beginTransaction();
+            var unused = writer.send(new ProducerRecord<>("orders", 0, "a", "value"));
+            writer.flush();
+            writer.abortTransaction();
+            writer.beginTransaction();
+            var unusedToo = writer.send(new ProducerRecord<>("orders", 0, "b", "value"));
+            writer.commitTransaction();
+        }
+        awaitEnd("orders", 4);
+        send("orders", "c", "d");
+        awaitEnd("orders", 6);
+
+        assertThat(read("orders")).containsExactly("2b", "4c", "5d");
+        assertThat(mirrors().verify("orders", "orders")).isEqualTo(new Mirrors.Comparison(3, List.of()));
+        SOON.until(() -> metric("bytes_total", "orders") > 0 && metric("lag_records", "orders") == 0);
+
+        sourceClient.admin().eraseKey("orders", "c".getBytes(UTF_8), progress -> {});
+        assertThat(mirrors().verify("orders", "orders").differences())
+                .containsExactly(new Mirrors.Difference(0, 4, 4, "only here"));
+        mirrorClient.admin().eraseKey("orders", "c".getBytes(UTF_8), progress -> {});
+        send("orders", "e");
+        awaitEnd("orders", 7);
+        assertThat(mirrors().verify("orders", "orders")).isEqualTo(new Mirrors.Comparison(3, List.of()));
+    }
+
+    @Test
+    void removesARecordWhoseTombstoneItHasMissed() {
+        link("users", Map.of("cleanup.policy", "compact", "delete.retention.millis", "0"));
+        send("users", "a", "b");
+        awaitEnd("users", 2);
+        pause("users");
+        send("users", "a", "c");
+        // As after a tombstone has expired, no record of the key is left.
+        sourceClient.admin().eraseKey("users", "a".getBytes(UTF_8), progress -> {});
+        mirrors().resume("users");
+
+        SOON.untilAsserted(() -> assertThat(read("users")).containsExactly("1b", "3c"));
+    }
+
+    @Test
+    void aFullNamespaceSuspendsTheCopyAndOffsetsLostMeanwhileAreCounted() {
+        Admin admin = mirrorClient.admin();
+        link("logs", Map.of());
+        send("logs", "a");
+        awaitEnd("logs", 1);
+        admin.quotas().set(Quotas.Entity.NAMESPACE, "*", Map.of(Quotas.Kind.STORED_BYTES, 0L));
+        try {
+            send("logs", "b", "c", "d");
+            SOON.untilAsserted(() -> assertThat(mirrors().describe("logs", "logs"))
+                    .extracting(MirrorTopic::problem)
+                    .asString()
+                    .contains("is full"));
+            sourceClient.admin().trimTopic("logs", Map.of(0, 3L));
+        } finally {
+            admin.quotas().unset(Quotas.Entity.NAMESPACE, "*", Set.of(Quotas.Kind.STORED_BYTES));
+        }
+
+        SOON.untilAsserted(() -> assertThat(read("logs")).containsExactly("3d"));
+        SOON.until(() -> metric("lost_offsets_total", "logs") == 2);
+    }
+}
