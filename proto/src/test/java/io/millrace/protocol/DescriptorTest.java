@@ -17,9 +17,12 @@ import io.millrace.internal.v1.ConnectionsRequest;
 import io.millrace.internal.v1.EntryHeader;
 import io.millrace.internal.v1.ImportRequest;
 import io.millrace.internal.v1.LayoutCommand;
+import io.millrace.internal.v1.LinkQuery;
+import io.millrace.internal.v1.LinkRow;
 import io.millrace.internal.v1.MeasuredLoad;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.OnBehalf;
+import io.millrace.internal.v1.ProbeSourceRequest;
 import io.millrace.internal.v1.QueueCommand;
 import io.millrace.internal.v1.QuotaRow;
 import io.millrace.internal.v1.ReplyConsumer;
@@ -33,6 +36,7 @@ import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.ExchangeInfo;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.InitTransactionsRequest;
+import io.millrace.v1.LinkInfo;
 import io.millrace.v1.LoginRequest;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.QuotaStatus;
@@ -85,6 +89,10 @@ class DescriptorTest {
                         QuotaStatus.getDescriptor(),
                         RestorePoint.getDescriptor(),
                         StatusRequest.getDescriptor(),
+                        LinkInfo.getDescriptor(),
+                        LinkRow.getDescriptor(),
+                        LinkQuery.getDescriptor(),
+                        ProbeSourceRequest.getDescriptor(),
                         WorkRequest.getDescriptor(),
                         LoginRequest.getDescriptor(),
                         CreateNamespaceRequest.getDescriptor(),

@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -15,6 +16,7 @@ import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.millrace.broker.name.Namespace;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.ShardListener;
 import io.millrace.replication.shard.Shard;
@@ -36,6 +38,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The broker's metrics, in the format of Prometheus: names {@code millrace_…}, base units. Thread safe. */
@@ -68,8 +71,20 @@ public final class Metrics implements AutoCloseable {
      *
      */
     public record Labelled(Map<String, String> labels, double value) {
+        /** Kubernetes adds its own label {@code namespace}. */
+        public static final String NAMESPACE = "millrace_namespace";
+
         public Labelled {
             labels = Map.copyOf(labels);
+        }
+
+        /** Returns a value of something in a namespace. Series of the default namespace have no label for it. */
+        public static Labelled in(Namespace namespace, Map<String, String> labels, double value) {
+            Map<String, String> all = new HashMap<>(labels);
+            if (!namespace.isDefault()) {
+                all.put(NAMESPACE, namespace.name());
+            }
+            return new Labelled(all, value);
         }
     }
 
@@ -135,6 +150,15 @@ public final class Metrics implements AutoCloseable {
     /** As {@link #value(String)}, only for values with a label. */
     public double value(String name, String label, String labelValue) {
         return sum(registry.find(name).tag(label, labelValue).meters());
+    }
+
+    /** Returns the present values of a gauge, with their labels. */
+    public List<Labelled> values(String name) {
+        return registry.find(name).gauges().stream()
+                .map(gauge -> new Labelled(
+                        gauge.getId().getTags().stream().collect(Collectors.toMap(Tag::getKey, Tag::getValue)),
+                        gauge.value()))
+                .toList();
     }
 
     private static double sum(Collection<Meter> meters) {

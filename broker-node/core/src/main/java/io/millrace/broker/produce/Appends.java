@@ -4,6 +4,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicConfig;
+import io.millrace.broker.metadata.link.TopicMode;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Waiting;
@@ -178,6 +179,34 @@ public record Appends(
         }
     }
 
+    /**
+     * Appends a batch that a link has copied, unchanged and at its own offset. Only its size and CRC are checked, because
+     * the source has accepted it. Does not block. The future fails as that of {@link Shard#append(NewBatch, long)}.
+     *
+     * @param expectedEnd the log end after the previous batch, so that no batch passes one that has failed
+     * @param version of the partition's write mode
+     */
+    public CompletableFuture<Appended> mirrored(
+            Place place, ByteBuffer batch, long expectedEnd, long version, long deadlineNanos) {
+        try {
+            int maxBytes = batchLimits.limits().maxBatchBytes();
+            if (batch.remaining() > maxBytes) {
+                throw Faults.failed(
+                        ErrorCode.BATCH_TOO_LARGE,
+                        place.resource(),
+                        "The source has a batch of " + batch.remaining() + " bytes, but this broker allows " + maxBytes
+                                + ". Raise limits.max-batch-bytes.",
+                        new Fault.LimitHit("limits.max-batch-bytes", maxBytes, batch.remaining()));
+            }
+            requireSpace(place.shard().id(), place.resource(), batch.remaining());
+            var unused = BatchValidator.verify(batch, batch.position());
+            NewBatch copy = new NewBatch(place.id(), batch, expectedEnd).mirrored(version);
+            return named(place.shard().append(copy, deadlineNanos), List.of(place));
+        } catch (FaultException | InvalidBatchException e) {
+            return CompletableFuture.failedFuture(refusal(e, new Received(place, batch, expectedEnd)));
+        }
+    }
+
     private static CompletableFuture<NewBatch> tagged(
             CompletableFuture<NewBatch> batch, @Nullable CompletableFuture<TransactionTag> transaction) {
         return transaction == null ? batch : batch.thenCombine(transaction, NewBatch::in);
@@ -236,17 +265,28 @@ public record Appends(
     /**
      * Replaces the partition id in a shard's fault by the partition's name, since a shard does not know topic names.
      */
-    private static <T> CompletableFuture<T> named(CompletableFuture<T> appended, List<Place> places) {
+    private <T> CompletableFuture<T> named(CompletableFuture<T> appended, List<Place> places) {
         return appended.exceptionally(failure -> {
             Fault fault = Waiting.faultOf(failure, places.get(0).resource());
-            String resource = places.stream()
+            Fault named = places.stream()
                     .filter(place -> fault.resource().equals("partition/" + place.id()))
                     .findFirst()
-                    .map(Place::resource)
-                    .orElse(fault.resource());
-            throw new FaultException(
-                    new Fault(fault.code(), fault.message(), resource, fault.effect(), fault.detail()), failure);
+                    .map(place -> forClient(fault, place))
+                    .orElse(fault);
+            throw new FaultException(named, failure);
         });
+    }
+
+    /**
+     * Only the shard refuses writes to a read-only topic or mirror, because it still acknowledges the retry of a stored
+     * batch. The client must retry if the metadata disagrees with the shard, as it does during a promotion.
+     */
+    private Fault forClient(Fault fault, Place place) {
+        TopicMode mode = Partitions.asOf(partitions.image(), place.topic()).mode();
+        return fault.code() == ErrorCode.READ_ONLY_TOPIC && !mode.readOnly() && !mode.isMirrored()
+                ? Fault.of(
+                        ErrorCode.TOPIC_NOT_READY, place.resource(), "The topic's write mode is changing. Try again.")
+                : new Fault(fault.code(), fault.message(), place.resource(), fault.effect(), fault.detail());
     }
 
     private NewBatch checked(Received received) {

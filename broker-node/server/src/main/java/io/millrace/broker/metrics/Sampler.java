@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -182,7 +183,7 @@ public final class Sampler {
 
     private static List<Labelled> ofGroups(List<TopicLag> some, ToDoubleFunction<TopicLag> value) {
         return some.stream()
-                .map(one -> labelled(
+                .map(one -> Labelled.in(
                         one.group().namespace(),
                         Map.of("group", one.group().name(), "topic", one.topic()),
                         value.applyAsDouble(one)))
@@ -191,30 +192,23 @@ public final class Sampler {
 
     private static List<Labelled> ofTopics(List<TopicSizes.Size> some, ToDoubleFunction<TopicSizes.Size> value) {
         return some.stream()
-                .map(one -> labelled(
+                .map(one -> Labelled.in(
                         one.topic().namespace(), Map.of("topic", one.topic().name()), value.applyAsDouble(one)))
                 .toList();
     }
 
     private static List<Labelled> ofQueues(List<QueueSizes.Size> some, ToDoubleFunction<QueueSizes.Size> value) {
         return some.stream()
-                .map(one -> labelled(
+                .map(one -> Labelled.in(
                         one.queue().namespace(), Map.of("queue", one.queue().name()), value.applyAsDouble(one)))
                 .toList();
-    }
-
-    /** Series of the default namespace have no label for it. Kubernetes adds its own label {@code namespace}. */
-    private static Labelled labelled(Namespace namespace, Map<String, String> labels, double value) {
-        Map<String, String> all = new HashMap<>(labels);
-        if (!namespace.isDefault()) {
-            all.put("millrace_namespace", namespace.name());
-        }
-        return new Labelled(all, value);
     }
 
     private Map<Name, Double> figures(long now) {
         Map<Name, Double> figures = new HashMap<>();
         own(figures, now);
+        addLinks(figures, "mirror.lag.records", Double::sum);
+        addLinks(figures, "mirror.behind.seconds", Math::max);
         for (TopicLag lag : lags) {
             figures.merge(new Name("group.lag.records", lag.group()), (double) lag.records(), Double::sum);
             figures.merge(new Name("group.lag.bytes", lag.group()), (double) lag.bytes(), Double::sum);
@@ -233,6 +227,16 @@ public final class Sampler {
                 topicRates.values().stream().mapToDouble(Double::doubleValue).sum());
         topicRates.forEach((topic, rate) -> figures.put(new Name("topic.appended.records.per.second", topic), rate));
         return figures;
+    }
+
+    /** Adds a metric of mirrored topics, combined into one value for each link. */
+    private void addLinks(Map<Name, Double> figures, String figure, BinaryOperator<Double> combine) {
+        for (Labelled one : metrics.values("millrace." + figure)) {
+
+            QualifiedName link = Namespace.ofStored(one.labels().getOrDefault(Labelled.NAMESPACE, ""))
+                    .qualify(one.labels().getOrDefault("link", ""));
+            figures.merge(new Name(figure, link), one.value(), combine);
+        }
     }
 
     /** Adds the figures of the broker itself. */

@@ -104,7 +104,8 @@ record Translation(ClusterImage source, RestoreRow restore) {
         return topic.copiedAs(id(topic.id()), name(topic))
                 .withPartitions(partitions)
                 .withQueues(queues(topic))
-                .withAffinity(affinity);
+                .withAffinity(affinity)
+                .withMode(restore.hasTopic() ? topic.mode().withoutLink() : topic.mode());
     }
 
     private Affinity affinity(Topic topic) {
@@ -123,7 +124,14 @@ record Translation(ClusterImage source, RestoreRow restore) {
                 String name = queue.group().isEmpty() || !restore.hasTopic() ? queue.name() : shareName(queue, id);
                 queues.put(
                         name,
-                        new QueueEntry(id, name, queue.state(), queue.atStart(), queue.settings(), queue.group()));
+                        new QueueEntry(
+                                id,
+                                name,
+                                queue.state(),
+                                queue.atStart(),
+                                queue.settings(),
+                                queue.group(),
+                                queue.mirrored()));
             }
         }
         return queues;

@@ -112,7 +112,8 @@ public record ShardExport(Rows view, Map<Integer, List<ExtentRow>> uploaded) {
         for (Partition partition : partitions(view)) {
             List<SnapshotEntry.Block> blocks = blocks(partition);
             visitor.accept(new Section(
-                    PartitionEntries.first(partition), out -> PartitionEntries.rest(view, partition, blocks, out)));
+                    PartitionEntries.first(view, partition),
+                    out -> PartitionEntries.rest(view, partition, blocks, out)));
         }
         for (Group group : groups()) {
             visitor.accept(new Section(GroupEntries.export(view, group)));

@@ -1,8 +1,11 @@
 package io.millrace.broker.metadata.image;
 
 import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.layout.Affinity;
 import io.millrace.broker.metadata.layout.Balance;
+import io.millrace.broker.metadata.link.Mirror;
+import io.millrace.broker.metadata.link.TopicMode;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.replication.state.PartitionId;
@@ -41,7 +44,8 @@ public record Topic(
         Map<String, String> foreignConfig,
         List<String> features,
         Map<String, QueueEntry> queues,
-        Affinity affinity) {
+        Affinity affinity,
+        TopicMode mode) {
 
     /** A flag of a topic. Its stored name is part of the storage format. */
     enum Feature {
@@ -53,6 +57,8 @@ public record Topic(
         RESTORING("restoring"),
         /** Precedes an id under which the topic's records were backed up. Needs formats 3. */
         FORMER_ID("former-id:"),
+        /** Precedes the name of another cluster's link that has read the topic. Needs formats 3. */
+        READ_BY("read-by:"),
         /** The topic was deleted with its only queue. Only earlier releases read this flag. */
         DROPPED("dropped");
 
@@ -71,7 +77,7 @@ public record Topic(
         queues = Map.copyOf(queues);
     }
 
-    /** Creates a topic that is not tied to any shard. */
+    /** Creates a writable topic that is not tied to any shard. */
     public Topic(
             UUID id,
             Namespace namespace,
@@ -96,7 +102,8 @@ public record Topic(
                 foreignConfig,
                 features,
                 queues,
-                Affinity.NONE);
+                Affinity.NONE,
+                TopicMode.WRITABLE);
     }
 
     /** CREATING → LIVE → DELETING → gone; a creation that fails goes CREATING → DELETING. */
@@ -121,6 +128,11 @@ public record Topic(
         /** Returns the shard that appends go to. */
         public int shard() {
             return chain.get(chain.size() - 1).shard();
+        }
+
+        /** Returns the epoch base in that shard. */
+        public int epochBase() {
+            return chain.get(chain.size() - 1).epochBase();
         }
     }
 
@@ -157,7 +169,8 @@ public record Topic(
                 foreign,
                 features,
                 queues,
-                affinity);
+                affinity,
+                mode);
     }
 
     public Topic withAffinity(Affinity next) {
@@ -173,7 +186,32 @@ public record Topic(
                 foreignConfig,
                 features,
                 queues,
+                next,
+                mode);
+    }
+
+    /** When a topic ceases to be a mirror, its copied queues become its own. */
+    public Topic withMode(TopicMode next) {
+        boolean isCopied = next.isMirrored() || next.isPromoting();
+        return new Topic(
+                id,
+                namespace,
+                name,
+                state,
+                placement,
+                replication,
+                partitions,
+                config,
+                foreignConfig,
+                features,
+                isCopied ? queues : Maps.transformValues(queues, queue -> queue.withMirrored(false)),
+                affinity,
                 next);
+    }
+
+    /** Returns null if the topic has never been a mirror. */
+    public @Nullable Mirror mirror() {
+        return mode.mirror();
     }
 
     public Topic withPartitions(List<Partition> next) {
@@ -248,12 +286,14 @@ public record Topic(
                 foreignConfig,
                 nextFeatures,
                 nextQueues,
-                affinity);
+                affinity,
+                mode);
     }
 
     /** Returns the topic with more partitions, which shards have to create. */
     Topic growing(List<Partition> next) {
-        Stream<String> kept = features.stream().filter(name -> name.startsWith(Feature.FORMER_ID.stored));
+        Stream<String> kept = features.stream()
+                .filter(name -> name.startsWith(Feature.FORMER_ID.stored) || name.startsWith(Feature.READ_BY.stored));
         return with(
                 state,
                 next,
@@ -280,15 +320,28 @@ public record Topic(
                 foreignConfig,
                 nextId.equals(id) ? features : featuresWith(Feature.FORMER_ID.stored + id),
                 queues,
-                affinity);
+                affinity,
+                mode);
     }
 
     /** Returns the ids that the topic had before restores. The indexes of packs may still have them. */
     public List<UUID> formerIds() {
+        return valuesOf(Feature.FORMER_ID).map(UUID::fromString).toList();
+    }
+
+    /** Returns the links of other clusters that have read the topic. */
+    public List<String> readingLinks() {
+        return valuesOf(Feature.READ_BY).toList();
+    }
+
+    public Topic withReadingLink(String link) {
+        return with(state, partitions, featuresWith(Feature.READ_BY.stored + link), queues);
+    }
+
+    private Stream<String> valuesOf(Feature prefix) {
         return features.stream()
-                .filter(name -> name.startsWith(Feature.FORMER_ID.stored))
-                .map(name -> UUID.fromString(name.substring(Feature.FORMER_ID.stored.length())))
-                .toList();
+                .filter(name -> name.startsWith(prefix.stored))
+                .map(name -> name.substring(prefix.stored.length()));
     }
 
     /** Returns the new topic as one whose partitions only a restore creates. */
@@ -302,7 +355,8 @@ public record Topic(
 
     /** Returns the topic after a restore has written its partitions. */
     public Topic restored() {
-        return with(State.LIVE, partitions, featuresWithout(Feature.RESTORING), queues);
+        return with(State.LIVE, partitions, featuresWithout(Feature.RESTORING), queues)
+                .withMode(mode.restored());
     }
 
     private List<String> featuresWith(String added) {
@@ -326,14 +380,15 @@ public record Topic(
         return has(Feature.DECLARED) || !foreignConfig.isEmpty();
     }
 
-    /** Whether partitions of the topic may still have to be created or deleted in a shard. */
+    /** Whether partitions of the topic may still have to be created, changed or deleted in a shard. */
     public boolean isPending() {
-        return state != State.LIVE || isGrowing();
+        return state != State.LIVE || isGrowing() || mode.isPending();
     }
 
-    /** Returns the topic after its shards have created all partitions. */
+    /** Returns the topic after its shards have created all partitions, and applied its mode. */
     Topic ready() {
-        return with(State.LIVE, partitions, featuresWithout(Feature.GROWING), queues);
+        return with(State.LIVE, partitions, featuresWithout(Feature.GROWING), queues)
+                .withMode(mode.applied());
     }
 
     /** Whether the topic is usable although a shard may not have created all its partitions yet. */
