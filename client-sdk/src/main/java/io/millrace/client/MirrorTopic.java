@@ -55,8 +55,7 @@ public record MirrorTopic(
      * @param sourceEnd the source's log end at the time {@code sourceSeen}; empty if it has never responded
      * @param promotionOffset the log end at the promotion or failover; the source's records from there on are not in this
      *     cluster
-     * @param divergedOffset present if the logs have diverged: this cluster's records from there on are not at the source
-     * @param problem why the partition is not copied; empty: it is
+     * @param problem why the partition is not copied, or what it lacks; empty: nothing
      */
     public record Partition(
             int partition,
@@ -64,6 +63,5 @@ public record MirrorTopic(
             OptionalLong sourceEnd,
             @Nullable Instant sourceSeen,
             OptionalLong promotionOffset,
-            OptionalLong divergedOffset,
             String problem) {}
 }

@@ -87,7 +87,6 @@ final class MirrorWire {
                 optional(wire.hasSourceEnd(), wire.getSourceEnd()),
                 wire.getSourceSeenMillis() > 0 ? Instant.ofEpochMilli(wire.getSourceSeenMillis()) : null,
                 optional(wire.hasPromotionOffset(), wire.getPromotionOffset()),
-                optional(wire.hasDivergedOffset(), wire.getDivergedOffset()),
                 wire.getProblem());
     }
 

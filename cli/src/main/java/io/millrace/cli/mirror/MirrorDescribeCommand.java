@@ -72,7 +72,6 @@ final class MirrorDescribeCommand extends ListingCommand {
             print("");
             print(MirrorReport.partitions(mirror));
             MirrorReport.promotion(mirror).forEach(this::print);
-            MirrorReport.divergedRecords(mirror).forEach(this::print);
         }
     }
 }

@@ -31,6 +31,10 @@ final class MirrorFailoverCommand extends PromotionCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
         Mirrors mirrors = client.admin().mirrors();
-        return report(isForAll ? mirrors.failOverAll(link) : mirrors.failOver(link, topics), "run the command again");
+        Mirrors.Promotion result = isForAll ? mirrors.failOverAll(link) : mirrors.failOver(link, topics);
+        if (!result.promoted().isEmpty()) {
+            printError("note: records that the source received after its last response are missing too");
+        }
+        return report(result, "run the command again");
     }
 }

@@ -120,22 +120,6 @@ final class MirrorReport {
                 : "";
     }
 
-    /** Returns the commands that save the records which only this cluster has. */
-    static List<String> divergedRecords(MirrorTopic topic) {
-        List<String> lines = new ArrayList<>();
-        for (MirrorTopic.Partition one : topic.partitions()) {
-            one.divergedOffset()
-                    .ifPresent(from -> lines.add(
-                            "  millrace consume " + topic.name() + " --partition " + one.partition() + " --from offset:"
-                                    + from + " --format json > " + topic.name() + "-" + one.partition() + ".ndjson"));
-        }
-        if (!lines.isEmpty()) {
-            lines.add(0, "Save the records that are only here, in the link's namespace:");
-            lines.add("After 'millrace topic delete " + topic.name() + "', the link copies the topic again.");
-        }
-        return lines;
-    }
-
     static List<String> blockers(Mirrors.Promotion promotion) {
         return promotion.blockers().stream()
                 .map(one -> Legible.text(one.topic() + ": " + one.reason()))

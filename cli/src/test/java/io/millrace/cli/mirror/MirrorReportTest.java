@@ -20,7 +20,7 @@ class MirrorReportTest {
     }
 
     private static Partition promoted(int number, long offset, OptionalLong sourceEnd) {
-        return new Partition(number, OptionalLong.of(offset + 7), sourceEnd, SEEN, OptionalLong.of(offset), NONE, "");
+        return new Partition(number, OptionalLong.of(offset + 7), sourceEnd, SEEN, OptionalLong.of(offset), "");
     }
 
     @Test
@@ -30,7 +30,7 @@ class MirrorReportTest {
                         promoted(0, 5000, OptionalLong.of(5120)),
                         promoted(1, 40, OptionalLong.of(40)),
                         promoted(2, 0, NONE),
-                        new Partition(3, NONE, NONE, null, NONE, NONE, ""))))
+                        new Partition(3, NONE, NONE, null, NONE, ""))))
                 .containsExactly(
                         "orders/0 is writable from 5000. At least 5000-5119 are missing (source seen 2026-03-01T08:00:02Z).",
                         "orders/1 is writable from 40.",
