@@ -6,6 +6,7 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.v1.AlterLinkRequest;
 import io.millrace.v1.DeleteLinkRequest;
+import io.millrace.v1.DescribeClusterRequest;
 import io.millrace.v1.DescribeLinkRequest;
 import io.millrace.v1.ListLinksRequest;
 import io.millrace.v1.PromoteTopicsRequest;
@@ -207,9 +208,9 @@ public final class Mirrors {
         return new Comparison(records, List.copyOf(differences));
     }
 
-    /** The first call finds a broker within the client's usual timeout. */
+    /** The first call, which needs no permission, finds a broker within the client's usual timeout. */
     private <Q, R> R awaited(Unary<Q, R> call, Q request) {
-        var unused = list();
+        var unused = brokers.call(Unary.DESCRIBE_CLUSTER, DescribeClusterRequest.getDefaultInstance());
         return patient.call(call, request);
     }
 }

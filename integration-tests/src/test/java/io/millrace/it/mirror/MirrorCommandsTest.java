@@ -27,6 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 class MirrorCommandsTest {
     private static final Pattern METRIC = Pattern.compile("millrace_mirror_\\w+");
 
+    /** Only promoted topics have it. */
+    private static final String LATE_RECORDS = "millrace_mirror_late_records";
+
     @TempDir
     Path directory;
 
@@ -69,9 +72,12 @@ class MirrorCommandsTest {
 
             create(west);
             inspect(west);
+            Set<String> monitored = monitoredMetrics();
+            monitored.remove(LATE_RECORDS);
+            await(() -> assertThat(names(target.metrics())).containsAll(monitored));
             promote(east, west);
             failOver(east, west);
-            await(() -> assertThat(names(target.metrics())).containsAll(monitoredMetrics()));
+            await(() -> assertThat(names(target.metrics())).contains(LATE_RECORDS));
 
             assertThat(run(west, 0, "mirror delete old")).contains("deleted link old");
             assertThat(run(west, 6, "mirror describe old")).contains("millrace mirror list");
