@@ -63,6 +63,8 @@ if point 8 "Two Millrace clusters"; then
   verdict $? "failover, failback, erasure, queues and active-active"
   tests $IT DisasterRecoveryPageIT
   verdict $? "the commands of the page on disaster recovery work"
+  tests $IT ConsoleIT#createsALinkAndPromotesItsTopics -Dmillrace.console-mirror=true
+  verdict $? "the console creates a link, and promotes its topics"
 fi
 if point 9 "Formats"; then
   released="$(.ci/released deploy c6585493)" &&
