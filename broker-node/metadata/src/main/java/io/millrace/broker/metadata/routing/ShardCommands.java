@@ -1,6 +1,5 @@
 package io.millrace.broker.metadata.routing;
 
-import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.PeerHandlers;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -29,6 +28,7 @@ import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.command.CommandTypes;
 import io.millrace.replication.state.expiry.Pin;
+import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import io.millrace.replication.state.row.MembersRow;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,16 +1,12 @@
 package io.millrace.broker.metadata.topic;
 
-import com.google.common.collect.Maps;
-import java.util.stream.IntStream;
-import java.util.TreeMap;
-import io.millrace.broker.metadata.link.TopicMode;
-import io.millrace.replication.state.mode.WriteMode;
-import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.link.TopicMode;
 import io.millrace.broker.metadata.replica.TopicEntries;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -20,17 +16,21 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.NewPartition;
 import io.millrace.replication.state.ShardCommand.OnQueue;
+import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
+import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.queue.QueueChange;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 
 /** The writes of the {@link PartitionReconciler}. All are idempotent, and go to the leader on any broker. Blocks. */
 record PartitionSteps(
@@ -112,7 +112,11 @@ record PartitionSteps(
                 for (Topic.Link link : topic.partitions().get(number).chain()) {
                     if (link.shard() == shard) {
                         partitions.add(new NewPartition(
-                                new PartitionId(topic.id(), number), link.epochBase(), link.firstOffset(), writeMode(topic.mode()), topic.mode().version()));
+                                new PartitionId(topic.id(), number),
+                                link.epochBase(),
+                                link.firstOffset(),
+                                writeMode(topic.mode()),
+                                topic.mode().version()));
                     }
                 }
             }
@@ -141,7 +145,8 @@ record PartitionSteps(
                 .toList();
         TopicMode mode = topic.mode();
         return Lists.partition(numbers, PARTITIONS_PER_COMMAND).stream()
-                .map(some -> new TreeMap<>(Maps.toMap(some, number -> topic.partitions().get(number).epochBase())))
+                .map(some -> new TreeMap<>(Maps.toMap(
+                        some, number -> topic.partitions().get(number).epochBase())))
                 .map(bases -> new SetWriteMode(topic.id(), bases, writeMode(mode), mode.version(), mode.isFailover()))
                 .toList();
     }
