@@ -107,6 +107,9 @@ class TwoSitesIT {
                 producer.abortTransaction();
             }
             assertThat(to.ends(TOPIC)).isEqualTo(from.ends(TOPIC));
+            assertThat(to.mirrors().verify(from.link(), TOPIC).differences())
+                    .as("after a failback, the topic still has its own aborted records")
+                    .isEmpty();
         }
         Site last = SWITCHES % 2 == 0 ? east : west;
         consumed.addAll(consume(last));

@@ -10,6 +10,7 @@ import io.millrace.record.Batches;
 import io.millrace.replication.read.MirrorStatus;
 import io.millrace.replication.shard.StoredBatches.Stored;
 import io.millrace.replication.state.mode.WriteMode;
+import io.millrace.replication.state.transaction.AbortedRanges;
 import io.millrace.v1.VerifyMirrorResponse;
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -72,13 +73,17 @@ public final class MirrorVerifier {
                 .build();
     }
 
-    /** Reads one extent at a time. */
+    /**
+     * Reads one extent at a time. Skips aborted batches, as the source's side does: a topic has them from the time before
+     * a failback.
+     */
     private static final class LocalBatches extends AbstractIterator<Batch> {
         private final Place place;
         private final long end;
         private long next;
         private long extentEnd;
         private ByteBuffer extent = ByteBuffer.allocate(0);
+        private AbortedRanges aborted = AbortedRanges.NONE;
         private Iterator<Batches.Batch> batches = Collections.emptyIterator();
 
         LocalBatches(Place place, long from, long end) {
@@ -93,7 +98,7 @@ public final class MirrorVerifier {
                 while (batches.hasNext()) {
                     Batches.Batch batch = batches.next();
                     // After a compaction, the next extent may repeat batches.
-                    if (batch.header().lastOffset() >= next) {
+                    if (batch.header().lastOffset() >= next && aborted.of(batch.header()) == null) {
                         next = batch.header().lastOffset() + 1;
                         return new Batch(
                                 batch.header(),
@@ -106,6 +111,7 @@ public final class MirrorVerifier {
                     return endOfData();
                 }
                 extent = stored.batches();
+                aborted = stored.aborted();
                 extentEnd = stored.row().lastOffset() + 1;
                 batches = new Batches(extent).iterator();
             }
