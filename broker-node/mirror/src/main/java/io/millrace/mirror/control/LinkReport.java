@@ -2,6 +2,7 @@ package io.millrace.mirror.control;
 
 import com.google.common.base.Ascii;
 import com.google.common.collect.Lists;
+import com.google.common.collect.Multimaps;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
@@ -199,15 +200,18 @@ public record LinkReport(
         return state.getNeedsSweep() ? "may have missed a tombstone, and is being compared with the source" : "";
     }
 
+    /** Names only the first partition with each problem, since an unreachable source affects all. */
     private static String summary(List<MirrorPartition> partitions) {
-        List<String> problems = partitions.stream()
-                .filter(one -> !one.getProblem().isEmpty())
-                .map(one -> "partition " + one.getPartition() + " " + one.getProblem())
+        List<MirrorPartition> affected =
+                partitions.stream().filter(one -> !one.getProblem().isEmpty()).toList();
+        List<String> named = Multimaps.index(affected, MirrorPartition::getProblem).asMap().values().stream()
+                .limit(MAX_NAMED_PARTITIONS)
+                .map(same -> same.iterator().next())
+                .map(one -> "partition " + one.getPartition() + " "
+                        + one.getProblem().replaceFirst("\\.$", ""))
                 .toList();
-        int more = problems.size() - MAX_NAMED_PARTITIONS;
-        return more <= 0
-                ? String.join("; ", problems)
-                : String.join("; ", problems.subList(0, MAX_NAMED_PARTITIONS)) + "; and " + more + " more partition(s)";
+        int more = affected.size() - named.size();
+        return String.join("; ", named) + (more == 0 ? "" : "; and " + more + " more partition(s)");
     }
 
     /** Returns the number of offsets that the source has beyond the promotion offsets of a topic. */

@@ -76,9 +76,10 @@ record CommittedBatches(
                     defect = add(header, bytes.slice(position, header.sizeInBytes()));
                     position += header.sizeInBytes();
                 } catch (InvalidBatchException e) {
-                    defect = new Defect(
-                            "the source's batch at offset " + next + " cannot be copied. " + e.getMessage(),
-                            e.code() == ErrorCode.UNSUPPORTED_BATCH_FORMAT);
+                    String reason = "the source's batch at offset " + next + " cannot be copied. " + e.getMessage();
+                    defect = e.code() == ErrorCode.UNSUPPORTED_BATCH_FORMAT
+                            ? new Defect("failed: " + reason, true)
+                            : new Defect(reason, false);
                 }
             }
             return new CommittedBatches(batches, hasHoles, defect);
@@ -103,7 +104,7 @@ record CommittedBatches(
                         true);
             } else if (header.sizeInBytes() > maxBatchBytes) {
                 return new Defect(
-                        "the source's batch at offset " + header.baseOffset() + " has " + header.sizeInBytes()
+                        "failed: the source's batch at offset " + header.baseOffset() + " has " + header.sizeInBytes()
                                 + " bytes, but limits.max-batch-bytes is " + maxBatchBytes
                                 + ". Raise it, and delete the topic here so that the link copies it again",
                         true);

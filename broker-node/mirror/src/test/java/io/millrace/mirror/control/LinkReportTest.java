@@ -9,6 +9,8 @@ import io.millrace.internal.v1.MirrorPartitionState;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.v1.MirrorTopic;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 final class LinkReportTest {
@@ -42,6 +44,21 @@ final class LinkReportTest {
 
         assertThat(topic.hasLag()).isFalse();
         assertThat(topic.getProblem()).startsWith("partition 0 has no leader");
+    }
+
+    @Test
+    void aProblemOfSeveralPartitionsIsShownOnce() {
+        Topic wide = Links.topic(Links.mirroring(Links.source("orders", Links.SOURCE_ID, 3, 3, null)));
+        SortedMap<Integer, MirrorPartitionState> states = new TreeMap<>();
+        states.put(0, Links.state(1).setProblem("No response.").build());
+        states.put(1, Links.state(1).setProblem("No response.").build());
+        states.put(2, Links.state(1).setProblem("No leader.").build());
+
+        assertThat(new LinkReport(Links.LINK, view, Map.of(Links.ID, states), 5_000)
+                        .topic(wide)
+                        .getProblem())
+                .isEqualTo("partition 0 is not being copied: No response; partition 2 is not being copied: No leader;"
+                        + " and 1 more partition(s)");
     }
 
     @Test

@@ -143,7 +143,7 @@ class PartitionCopyTest {
         source.produce(1);
         source.produce(CopyRig.MAX_BATCH_BYTES / 10);
 
-        assertThat(run().failure()).contains("offset 1", "limits.max-batch-bytes");
+        assertThat(run().failure()).startsWith("failed: ").contains("offset 1", "limits.max-batch-bytes");
         assertThat(log.end).isEqualTo(1);
     }
 
