@@ -70,7 +70,7 @@ class LostClusterIT {
         double backupSeconds;
         double heap;
         try (ForkedCluster cluster =
-                ForkedCluster.start(directory.resolve("lost"), 3, store.options("backup.interval=1d"))) {
+                ForkedCluster.startOnLoopback(directory.resolve("lost"), 3, store.options("backup.interval=1d"))) {
             cluster.awaitHealthy();
             try (MillraceClient client = Millrace.connect(cluster.bootstrap())) {
                 Backups backups = Acceptance.awaitBackups(client);

@@ -135,6 +135,12 @@ public final class ForkedCluster implements AutoCloseable {
                 directory, count, capacity, false, null, false, null, Map.of(), List.of(brokerOptions));
     }
 
+    /** As {@link #start}, outside network namespaces, so that the brokers reach a server on loopback. */
+    public static ForkedCluster startOnLoopback(Path directory, int count, String... brokerOptions) {
+        return new ForkedCluster(
+                directory, count, count, false, null, false, config -> config, Map.of(), List.of(brokerOptions));
+    }
+
     /** As {@link #start}, with brokers that serve Kafka's clients too. */
     public static ForkedCluster startWithKafka(Path directory, int count, String... brokerOptions) {
         return new ForkedCluster(directory, count, count, false, null, true, null, Map.of(), List.of(brokerOptions));
