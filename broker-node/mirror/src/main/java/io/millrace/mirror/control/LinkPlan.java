@@ -138,6 +138,20 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
                 .toList();
     }
 
+    /** Returns the partitions whose ends are watched. They include those that only the source of a promoted topic has. */
+    List<SourcePartition> watchedPartitions() {
+        return topics().stream()
+                .filter(this::watchesSource)
+                .flatMap(topic -> {
+                    int there = topic.mode().isMirrored()
+                            ? 0
+                            : Objects.requireNonNull(sourceOf(topic)).partitions();
+                    return IntStream.range(0, Math.max(there, topic.partitions().size()))
+                            .mapToObj(number -> sourcePartition(topic, number));
+                })
+                .toList();
+    }
+
     /**
      * Returns why the copy of a mirror must stop; empty: it may continue; null: this is not known now.
      *
@@ -214,6 +228,21 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
                 && source.partitions() <= topic.partitions().size()
                 && topic.config().entrySet().containsAll(config.entrySet());
         return isEqual ? null : new Shape(ranges(source), config, nextBase);
+    }
+
+    /**
+     * Returns why a promotion would lose a change of settings, which a paused link does not copy; empty: it would not.
+     *
+     * @param settings null: they were not read
+     */
+    String settingsBlocker(Topic topic, @Nullable SourceSettings settings) {
+        return !link.paused()
+                        || settings == null
+                        || topic.config()
+                                .entrySet()
+                                .containsAll(copied(settings).entrySet())
+                ? ""
+                : "its settings differ from those at the source, and a paused link does not copy them. Resume the link";
     }
 
     private static Map<String, String> copied(SourceSettings settings) {

@@ -23,6 +23,8 @@ import io.millrace.v1.LinkDescription;
 import io.millrace.v1.LinkInfo;
 import io.millrace.v1.MirrorPartition;
 import io.millrace.v1.MirrorTopic;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +44,9 @@ public record LinkReport(
         LinkEntry link, LinkView view, Map<UUID, SortedMap<Integer, MirrorPartitionState>> states, long nowMillis) {
     /** Maximum number of partitions that the problem of a topic names. */
     private static final int MAX_NAMED_PARTITIONS = 3;
+
+    /** A request to a frozen source takes longer to fail. Three rounds of the controller fit into this time. */
+    private static final Duration SILENCE = Duration.ofSeconds(15);
 
     public static LinkInfo info(LinkEntry link) {
         return LinkInfo.newBuilder()
@@ -149,7 +154,9 @@ public record LinkReport(
         if (!mirror.reason().isEmpty()) {
             described.setProblem(mirror.reason());
         } else if (described.getProblem().isEmpty() || !topic.mode().isMirrored()) {
-            described.setProblem(summary(partitions));
+            List<MirrorPartition> all = new ArrayList<>(partitions);
+            all.addAll(onlyAtSource(topic));
+            described.setProblem(summary(all));
         }
         return described
                 .setState(MirrorTopic.State.valueOf(mirror.state().name()))
@@ -173,7 +180,11 @@ public record LinkReport(
             partition.setSourceEnd(state.getSourceEnd()).setSourceSeenMillis(state.getSourceSeenMillis());
         }
         if (topic.mode().isMirrored()) {
-            return partition.setProblem(problem(state)).build();
+            boolean isSilent = topic.mode().isMirroring()
+                    && !link.paused()
+                    && partition.hasSourceEnd()
+                    && nowMillis - partition.getSourceSeenMillis() > SILENCE.toMillis();
+            return partition.setProblem(problem(state, isSilent)).build();
         }
         if (state.hasPromotionOffset()) {
             partition.setPromotionOffset(state.getPromotionOffset());
@@ -187,12 +198,39 @@ public record LinkReport(
         return partition.build();
     }
 
-    private static String problem(MirrorPartitionState state) {
+    /** Returns the partitions with records that the source of a promoted topic has, and the topic has not. */
+    private List<MirrorPartition> onlyAtSource(Topic topic) {
+        SourceCluster cluster = view.source();
+        SourceTopic source = cluster == null
+                ? null
+                : cluster.topics().get(LinkPlan.origin(topic).name());
+        if (source == null || topic.mode().isMirrored()) {
+            return List.of();
+        }
+        List<MirrorPartition> added = new ArrayList<>();
+        for (int number = topic.partitions().size(); number < source.partitions(); number++) {
+            SourceEnds.End end = view.ends().of(LinkPlan.sourcePartition(topic, number));
+            if (end != null && end.offset() > 0) {
+                added.add(MirrorPartition.newBuilder()
+                        .setPartition(number)
+                        .setSourceEnd(end.offset())
+                        .setProblem("exists only at the source, so its offsets 0-" + (end.offset() - 1)
+                                + " are missing here" + (topic.mode().isFailover() ? "" : " (late writes)"))
+                        .build());
+            }
+        }
+        return added;
+    }
+
+    private static String problem(MirrorPartitionState state, boolean isSilent) {
         if (!state.getFailure().isEmpty()) {
             return state.getFailure();
         }
         if (!state.getProblem().isEmpty()) {
             return "is not being copied: " + state.getProblem();
+        }
+        if (isSilent) {
+            return "has had no response from the source for more than " + SILENCE.toSeconds() + " seconds";
         }
         if (state.getLostOffsets() > 0) {
             return "lost " + state.getLostOffsets() + " offset(s), which the source deleted before they were copied";
@@ -216,7 +254,9 @@ public record LinkReport(
 
     /** Returns the number of offsets that the source has beyond the promotion offsets of a topic. */
     long lateOffsets(Topic topic) {
-        long late = 0;
+        long late = onlyAtSource(topic).stream()
+                .mapToLong(MirrorPartition::getSourceEnd)
+                .sum();
         for (MirrorPartitionState state :
                 states.getOrDefault(topic.id(), Collections.emptySortedMap()).values()) {
             SourceEnds.End end = view.ends().of(LinkPlan.sourcePartition(topic, state.getPartition()));

@@ -197,8 +197,7 @@ final class LinkWorker implements AutoCloseable {
 
     /** The ends show the lag of a paused link, writes after a promotion, and for how long a source has been idle. */
     private void watchEnds(LinkPlan plan) {
-        List<SourcePartition> partitions = LinkPlan.sourcePartitions(
-                plan.topics().stream().filter(plan::watchesSource).toList());
+        List<SourcePartition> partitions = plan.watchedPartitions();
         view = view.withEnds(view.ends().only(partitions));
         var unused = bounds(partitions);
     }

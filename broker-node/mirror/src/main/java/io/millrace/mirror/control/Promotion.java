@@ -14,6 +14,7 @@ import io.millrace.internal.v1.MirrorCommand;
 import io.millrace.internal.v1.MirrorPartitionState;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourcePartition;
+import io.millrace.mirror.source.SourceSettings;
 import io.millrace.v1.PromoteTopicsRequest;
 import io.millrace.v1.PromoteTopicsResponse;
 import java.time.Duration;
@@ -146,7 +147,11 @@ public final class Promotion {
                 worker.bounds(LinkPlan.sourcePartitions(found)),
                 source.epochEnds(epochs),
                 source.assignedTopics(worker.groups().names()));
-        return unblocked(topics, check::blocker);
+        Map<String, SourceSettings> settings = worker.view().settings();
+        return unblocked(
+                unblocked(topics, check::blocker),
+                topic -> plan.settingsBlocker(
+                        topic, settings.get(LinkPlan.origin(topic).name())));
     }
 
     private List<Topic> quiet(LinkWorker worker, LinkPlan plan, List<Topic> topics) {

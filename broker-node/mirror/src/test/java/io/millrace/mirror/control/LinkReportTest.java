@@ -7,6 +7,8 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.internal.v1.MirrorPartitionState;
 import io.millrace.mirror.source.MirrorSource;
+import io.millrace.mirror.source.SourceCluster;
+import io.millrace.mirror.source.SourcePartition;
 import io.millrace.v1.MirrorTopic;
 import java.util.Map;
 import java.util.SortedMap;
@@ -72,5 +74,41 @@ final class LinkReportTest {
                         .topic(promoted)
                         .getProblem())
                 .isEmpty();
+    }
+
+    @Test
+    void aSilentSourceIsAProblemBeforeARequestFails() {
+        Topic topic = Links.topic(image);
+        var states = Links.states(Links.state(10).setSourceEnd(20).setSourceSeenMillis(1_000));
+
+        assertThat(new LinkReport(Links.LINK, view, states, 17_000).topic(topic).getProblem())
+                .isEmpty();
+        assertThat(new LinkReport(Links.LINK, view, states, 17_001).topic(topic).getProblem())
+                .isEqualTo("partition 0 has had no response from the source for more than 15 seconds");
+        assertThat(new LinkReport(Links.LINK.withPaused(true), view, states, 17_001)
+                        .topic(topic)
+                        .getProblem())
+                .isEmpty();
+    }
+
+    @Test
+    void recordsInPartitionsThatTheSourceAddsAfterAPromotionAreReported() {
+        ClusterImage after = Links.after(image, MirrorCommands.promote(Links.topic(image), false));
+        SourceCluster grown = Links.cluster(Links.source("orders", Links.SOURCE_ID, 3, 3, null));
+        SourcePartition empty = new SourcePartition("orders", 1);
+        SourcePartition written = new SourcePartition("orders", 2);
+        assertThat(new LinkPlan(Links.LINK, after, grown).watchedPartitions())
+                .containsExactly(Links.PARTITION, empty, written);
+
+        var bounds = Map.of(empty, new MirrorSource.Bounds(0, 0, 0), written, new MirrorSource.Bounds(0, 4, 4));
+        LinkView seen =
+                view.withTopics(grown, Map.of(), Map.of()).withEnds(view.ends().with(bounds, 2_000, 0));
+        LinkReport report =
+                new LinkReport(Links.LINK, seen, Links.states(Links.state(25).setPromotionOffset(25)), 5_000);
+
+        assertThat(report.topic(Links.topic(after)).getProblem())
+                .isEqualTo("partition 2 exists only at the source, so its offsets 0-3 are missing here (late writes)");
+        assertThat(report.lateOffsets(Links.topic(after))).isEqualTo(4);
+        assertThat(report.topic(Links.topic(image)).getProblem()).isEmpty();
     }
 }

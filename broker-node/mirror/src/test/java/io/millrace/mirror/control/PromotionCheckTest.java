@@ -10,6 +10,7 @@ import io.millrace.mirror.source.Answers;
 import io.millrace.mirror.source.EpochEnd;
 import io.millrace.mirror.source.MirrorSource.Bounds;
 import io.millrace.mirror.source.SourcePartition;
+import io.millrace.mirror.source.SourceSettings;
 import io.millrace.mirror.source.SourceTopic;
 import java.util.List;
 import java.util.Map;
@@ -109,5 +110,15 @@ final class PromotionCheckTest {
                         second.with(Map.of(PARTITION, new Bounds(0, 11, 11)), 0, 900)))
                 .extracting(ends -> ends.quietNanos(List.of(PARTITION)))
                 .containsExactly(0L, 60L, 60L, 0L);
+    }
+
+    @Test
+    void aPausedLinkBlocksATopicWhoseSettingsHaveChanged() {
+        var mirroring = Links.mirroring(Links.ORDERS);
+        LinkPlan paused = new LinkPlan(Links.LINK.withPaused(true), mirroring, Links.cluster(Links.ORDERS));
+        SourceSettings day = new SourceSettings(Map.of("retention.millis", "86400000"), Map.of());
+
+        assertThat(paused.settingsBlocker(Links.topic(mirroring), day)).contains("settings", "Resume the link");
+        assertThat(paused.settingsBlocker(Links.topic(mirroring), Links.WEEK)).isEmpty();
     }
 }
