@@ -37,7 +37,13 @@ final class MirrorDescribeCommand extends ListingCommand {
         if (topic == null) {
             show(mirrors.describe(link));
         } else {
-            show(mirrors.describe(link, topic));
+            MirrorTopic mirror = mirrors.describe(link, topic);
+            if (isForScripts()) {
+                printValue(mirror);
+            } else {
+                showHeading(mirrors.describe(link));
+                show(mirror);
+            }
         }
         return ExitCode.OK;
     }
@@ -47,8 +53,7 @@ final class MirrorDescribeCommand extends ListingCommand {
             printValue(description);
             return;
         }
-        MirrorReport.heading(description).forEach(this::print);
-        print("");
+        showHeading(description);
         print(MirrorReport.topics(description.topics()));
         for (MirrorTopic one : description.topics()) {
             MirrorReport.skippedSettings(one).forEach(this::print);
@@ -61,11 +66,12 @@ final class MirrorDescribeCommand extends ListingCommand {
                         + one.name() + "'."));
     }
 
+    private void showHeading(LinkDescription description) {
+        MirrorReport.heading(description).forEach(this::print);
+        print("");
+    }
+
     private void show(MirrorTopic mirror) {
-        if (isForScripts()) {
-            printValue(mirror);
-            return;
-        }
         print(MirrorReport.topics(List.of(mirror)));
         MirrorReport.skippedSettings(mirror).forEach(this::print);
         if (!mirror.partitions().isEmpty()) {

@@ -2,6 +2,7 @@ package io.millrace.cli.mirror;
 
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
 import io.millrace.client.Mirrors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -35,6 +36,23 @@ final class MirrorFailoverCommand extends PromotionCommand {
         if (!result.promoted().isEmpty()) {
             printError("note: records that the source received after its last response are missing too");
         }
-        return report(result, "run the command again");
+        try {
+            return report(result, "run the command again");
+        } finally {
+            if (isForAll) {
+                warnOfMissingTopics(mirrors);
+            }
+        }
+    }
+
+    /** Only the link's controller knows the source's topics. The failover neither waits for it nor fails with it. */
+    private void warnOfMissingTopics(Mirrors mirrors) {
+        try {
+            MirrorReport.notMirrored(mirrors.describe(link).topics()).forEach(this::printError);
+        } catch (MillraceException e) {
+            printError("warning: the topics that are not mirrored cannot be listed: " + e.getMessage());
+        }
+        printError(
+                "note: --all covers only the topics that the link has created; check that your clients need no others");
     }
 }

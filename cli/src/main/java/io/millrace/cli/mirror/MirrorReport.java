@@ -126,6 +126,16 @@ final class MirrorReport {
                 .toList();
     }
 
+    /** Returns a warning for each matching topic of the source that a failover has left out. */
+    static List<String> notMirrored(List<MirrorTopic> topics) {
+        return topics.stream()
+                .filter(one -> one.state() == MirrorTopic.State.PENDING)
+                .map(one -> Legible.text("warning: topic " + one.sourceName()
+                        + " of the source is not mirrored, so its records are missing here"
+                        + (one.problem().isEmpty() ? "" : ": " + one.problem())))
+                .toList();
+    }
+
     static List<String> comparison(String topic, Mirrors.Comparison result) {
         List<String> lines = new ArrayList<>();
         result.differences()

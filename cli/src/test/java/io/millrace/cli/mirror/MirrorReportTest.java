@@ -48,4 +48,13 @@ class MirrorReportTest {
                 .doesNotContain("\033")
                 .endsWith("has members");
     }
+
+    @Test
+    void namesTheTopicsThatAFailoverHasLeftOut() {
+        MirrorTopic taken = new MirrorTopic(
+                "west.bills", "bills", MirrorTopic.State.PENDING, 1, NONE, NONE, 0, "it exists", List.of(), List.of());
+        assertThat(MirrorReport.notMirrored(List.of(topic(MirrorTopic.State.PROMOTED), taken)))
+                .containsExactly(
+                        "warning: topic bills of the source is not mirrored, so its records are missing here: it exists");
+    }
 }

@@ -125,10 +125,17 @@ class MirrorCommandsTest {
                 .contains("topics payments and no groups");
         run(west, 0, "mirror pause old");
         assertThat(run(west, 0, "mirror describe old")).contains("old (paused)");
+        assertThat(run(west, 0, "mirror describe old payments")).contains("old (paused)");
         assertThat(run(west, 0, "mirror failover old payments --yes")).contains("payments/0 is writable from 2.");
         assertThat(produce(east, "payments", "late\n").exitCode()).isZero();
         run(west, 0, "mirror resume old");
         await(() -> assertThat(run(west, 0, "mirror describe old payments")).contains("At least 2-2 are missing"));
+
+        run(west, 0, "topic create taken --partitions 1");
+        run(east, 0, "topic create taken --partitions 1");
+        run(west, 0, "mirror alter old --topics payments,taken");
+        await(() -> assertThat(run(west, 0, "mirror failover old --all --yes"))
+                .contains("topic taken of the source is not mirrored", "already exists"));
     }
 
     private static Set<String> monitoredMetrics() throws IOException {
