@@ -50,21 +50,37 @@ final class MirrorHealth {
                     "mirror", name + " is paused", "Run 'millrace mirror resume " + link.name() + "' to continue."));
         }
         boolean isCopying = findings.isEmpty();
+        int alsoAffected = 0;
         for (MirrorTopic topic : description.topics()) {
             String subject = name + ", topic " + Legible.text(topic.name());
             Duration behind = Duration.ofMillis(topic.behindMillis().orElse(0));
-            if (!topic.problem().isEmpty()) {
+            if (repeatsLink(description, topic)) {
+                alsoAffected++;
+            } else if (!topic.problem().isEmpty()) {
                 findings.add(Finding.bad("mirror", subject + ": " + Legible.text(topic.problem()), advice(link)));
             } else if (isCopying && topic.state() == MirrorTopic.State.MIRRORING && behind.compareTo(LATE) > 0) {
                 findings.add(Finding.warning(
                         "mirror", subject + " is " + Figures.duration(behind) + " behind", advice(link)));
             }
         }
+        if (alsoAffected > 0) {
+            findings.add(Finding.bad(
+                    "mirror",
+                    name + " also reports a problem for " + Figures.count(alsoAffected, "topic"),
+                    advice(link)));
+        }
         return findings.isEmpty()
                 ? List.of(Finding.ok(
                         "mirror",
                         name + " has " + Figures.count(description.topics().size(), "topic") + " and no problems"))
                 : findings;
+    }
+
+    /** A problem of the link, such as an unreachable source, shows in every topic that is being copied. */
+    private static boolean repeatsLink(LinkDescription description, MirrorTopic topic) {
+        return !description.problem().isEmpty()
+                && topic.state() == MirrorTopic.State.MIRRORING
+                && !topic.problem().isEmpty();
     }
 
     private static String advice(Link link) {

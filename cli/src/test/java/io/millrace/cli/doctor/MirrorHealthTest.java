@@ -46,4 +46,20 @@ class MirrorHealthTest {
                 .containsExactly(tuple(Verdict.BAD, "link old: login refused"));
         assertThat(judge(true, "", late)).extracting(Finding::found).containsExactly("link old is paused");
     }
+
+    @Test
+    void reportsAnUnreachableSourceOnce() {
+        String repeated = "partition 0 is not being copied: no response";
+        assertThat(judge(
+                        false,
+                        "no response",
+                        topic("a", State.MIRRORING, 9, repeated),
+                        topic("b", State.MIRRORING, 9, repeated),
+                        topic("c", State.FAILED, 9, "diverged")))
+                .extracting(Finding::found)
+                .containsExactly(
+                        "link old: no response",
+                        "link old, topic c: diverged",
+                        "link old also reports a problem for 2 topics");
+    }
 }
