@@ -1,8 +1,11 @@
 package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.client.Access;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.NewLink;
 import io.millrace.client.NewTopic;
 import io.millrace.client.QueueSettings;
 import io.millrace.internal.v1.LinkQuery;
@@ -95,6 +98,17 @@ final class LinkRequestsTest {
                 .doesNotHaveDuplicates()
                 .contains("west/link-0")
                 .allMatch(name -> name.length() <= 128 && !name.contains("\n"));
+    }
+
+    @Test
+    void aUserWithoutRulesIsToldThatOnlyAdministratorsCreateLinks() {
+        secured.user("newcomer", false);
+        try (MillraceClient client = secured.connect("default", secured.token("newcomer"))) {
+            assertThatThrownBy(() -> client.admin()
+                            .mirrors()
+                            .create(NewLink.of("old", "absent").topics("*")))
+                    .hasMessageContaining("Only administrators");
+        }
     }
 
     private static List<String> links(String topic) {
