@@ -8,7 +8,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "pause",
-        header = "Stop copying for a while.",
+        header = "Pause a link.",
         description = "The topics can still be read. Records that the source deletes in the meantime are never copied.",
         footer = {"", "Examples:", "  millrace mirror pause old"})
 final class MirrorPauseCommand extends ClientCommand {
