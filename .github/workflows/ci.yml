@@ -46,6 +46,11 @@ jobs:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        # Together they take longer than one job may run.
+        part: [models, endurance, scale, backup, mirror, upgrade, programs, packages]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -54,4 +59,4 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
-      - run: sudo --preserve-env=JAVA_HOME env "PATH=$PATH" .ci/nightly
+      - run: sudo --preserve-env=JAVA_HOME env "PATH=$PATH" .ci/nightly ${{ matrix.part }}
