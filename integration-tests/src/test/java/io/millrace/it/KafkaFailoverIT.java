@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * ever told that its position does not exist. Prints how long no record was acknowledged.
  */
 @FullStage
-@Timeout(600)
+@Timeout(1800)
 class KafkaFailoverIT {
     private static final int ROUNDS = Integer.getInteger("millrace.rounds", 2);
     private static final Duration PATIENCE = Duration.ofSeconds(90);

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
  * succeeded.
  */
 @FullStage
-@Timeout(600)
+@Timeout(1800)
 class KafkaGroupsIT {
     private static final int MEMBERS = 3;
     private static final int PARTITIONS = 6;

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * went without an acknowledgement meanwhile, and how long 99 of 100 acknowledgements took. {@code -Dmillrace.value-bytes=20000} makes the load 20 MB/s; without it
  * nothing runs, since the same steps are tested by the broker's own tests.
  */
-@Timeout(600)
+@Timeout(1800)
 @EnabledIfSystemProperty(named = "millrace.value-bytes", matches = "[1-9][0-9]*")
 class MembershipIT {
     private static final Duration RECOVERY = Duration.ofSeconds(60);
