@@ -42,9 +42,12 @@ class EnduranceIT {
     private static final Duration RECOVERY = Duration.ofSeconds(90);
     private static final int LARGE_RECORDS_PER_SECOND = 3;
 
+    /** Partitions move to the shard of a fourth broker, however little space this machine has. */
+    private static final String ANY_DISK = "cluster.balance-disk-percent=100";
+
     /** Small enough that the space of deleted topics is reclaimed within a few rounds. */
     private static final String[] SETTINGS = {
-        "--set", "storage.segment-bytes=64MiB", "--set", "cluster.retained-bytes=128MiB"
+        "--set", "storage.segment-bytes=64MiB", "--set", "cluster.retained-bytes=128MiB", "--set", ANY_DISK
     };
 
     /** Per broker, which receives about 5 GB in an hour. */
