@@ -1,16 +1,34 @@
 package io.millrace.it.check;
 
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * What clients saw: every send with its fate, every record that those who read along got, every position of a group, and at last every record that a reader of the whole got. Written by client
  * threads, read when they have ended; guarded by itself.
  */
 public final class History {
-    private final List<Send> sends = new ArrayList<>();
-    private final List<Seen> seen = new ArrayList<>();
-    private final List<Live> live = new ArrayList<>();
+    private static final List<Fate> FATES = List.of(Fate.values());
+
+    private final PackedRows<Send> sends = new PackedRows<>(
+            send -> new long[] {
+                send.producer(),
+                send.sequence(),
+                send.key(),
+                send.partition(),
+                FATES.indexOf(send.fate()),
+                send.offset()
+            },
+            row -> new Send((int) row[0], row[1], (int) row[2], (int) row[3], FATES.get((int) row[4]), row[5]));
+    private final Map<Fate, Long> fates = new EnumMap<>(Fate.class);
+    private final PackedRows<Seen> seen = new PackedRows<>(History::numbers, History::record);
+
+    /** By reader. */
+    private final Map<String, PackedRows<Seen>> live = new LinkedHashMap<>();
+
     private final List<Position> positions = new ArrayList<>();
 
     /** The key of a record without one. */
@@ -56,6 +74,7 @@ public final class History {
 
     public synchronized void sent(Send send) {
         sends.add(send);
+        fates.merge(send.fate(), 1L, Long::sum);
     }
 
     public synchronized void read(Seen record) {
@@ -63,7 +82,8 @@ public final class History {
     }
 
     public synchronized void readAlong(Live record) {
-        live.add(record);
+        live.computeIfAbsent(record.reader(), any -> new PackedRows<>(History::numbers, History::record))
+                .add(record.record());
     }
 
     public synchronized void position(Position position) {
@@ -76,15 +96,18 @@ public final class History {
     }
 
     public synchronized List<Send> sends() {
-        return List.copyOf(sends);
+        return sends.snapshot();
     }
 
     public synchronized List<Seen> seen() {
-        return List.copyOf(seen);
+        return seen.snapshot();
     }
 
-    public synchronized List<Live> live() {
-        return List.copyOf(live);
+    /** Returns what each reader got, in its order. */
+    public synchronized Map<String, List<Seen>> live() {
+        Map<String, List<Seen>> byReader = new LinkedHashMap<>();
+        live.forEach((reader, records) -> byReader.put(reader, records.snapshot()));
+        return byReader;
     }
 
     public synchronized List<Position> positions() {
@@ -96,13 +119,22 @@ public final class History {
     }
 
     public synchronized long count(Fate fate) {
-        return sends.stream().filter(send -> send.fate() == fate).count();
+        return fates.getOrDefault(fate, 0L);
     }
 
     /** In one line. */
     public synchronized String summary() {
         return count(Fate.ACKNOWLEDGED) + " acknowledged, " + count(Fate.UNKNOWN) + " unknown, " + count(Fate.REFUSED)
-                + " refused; " + seen.size() + " read in the end, " + live.size() + " along, " + positions.size()
+                + " refused; " + seen.size() + " read in the end, "
+                + live.values().stream().mapToLong(PackedRows::size).sum() + " along, " + positions.size()
                 + " positions";
+    }
+
+    private static long[] numbers(Seen record) {
+        return new long[] {record.partition(), record.offset(), record.producer(), record.sequence(), record.key()};
+    }
+
+    private static Seen record(long[] row) {
+        return new Seen((int) row[0], row[1], (int) row[2], row[3], (int) row[4]);
     }
 }

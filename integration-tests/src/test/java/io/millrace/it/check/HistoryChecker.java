@@ -34,16 +34,13 @@ public final class HistoryChecker {
 
     /** An acknowledged record is read at the very offset that the acknowledgement named. */
     public static List<String> lost(History history) {
-        Map<Place, Seen> byPlace = new HashMap<>();
-        for (Seen record : history.seen()) {
-            byPlace.put(new Place(record.partition(), record.offset()), record);
-        }
+        RowIndex<Seen> byPlace = new RowIndex<>(history.seen(), Seen::partition, Seen::offset);
         List<String> broken = new ArrayList<>();
         for (Send send : history.sends()) {
             if (send.fate() != Fate.ACKNOWLEDGED) {
                 continue;
             }
-            Seen found = byPlace.get(new Place(send.partition(), send.offset()));
+            Seen found = byPlace.get(send.partition(), send.offset());
             if (found == null) {
                 broken.add("lost: " + send);
             } else if (found.producer() != send.producer() || found.sequence() != send.sequence()) {
@@ -55,12 +52,14 @@ public final class HistoryChecker {
 
     /** No record is read twice in one pass. */
     public static List<String> doubled(History history) {
-        Map<Identity, Seen> first = new HashMap<>();
+        List<Seen> seen = history.seen();
+        RowIndex<Seen> byIdentity = new RowIndex<>(seen, Seen::producer, Seen::sequence);
         List<String> broken = new ArrayList<>();
-        for (Seen record : history.seen()) {
-            Seen before = first.putIfAbsent(new Identity(record.producer(), record.sequence()), record);
-            if (before != null) {
-                broken.add("doubled: " + before + " and " + record);
+        for (int i = 0; i < seen.size(); i++) {
+            Seen record = seen.get(i);
+            int last = byIdentity.indexOf(record.producer(), record.sequence());
+            if (last != i) {
+                broken.add("doubled: " + record + " and " + seen.get(last));
             }
         }
         return broken;
@@ -95,16 +94,13 @@ public final class HistoryChecker {
 
     /** Every record that is read was sent, and was not refused. */
     public static List<String> invented(History history) {
-        Map<Identity, Fate> fates = new HashMap<>();
-        for (Send send : history.sends()) {
-            fates.put(new Identity(send.producer(), send.sequence()), send.fate());
-        }
+        RowIndex<Send> sends = new RowIndex<>(history.sends(), Send::producer, Send::sequence);
         List<String> broken = new ArrayList<>();
         for (Seen record : history.seen()) {
-            Fate fate = fates.get(new Identity(record.producer(), record.sequence()));
-            if (fate == null) {
+            Send send = sends.get(record.producer(), record.sequence());
+            if (send == null) {
                 broken.add("never sent: " + record);
-            } else if (fate == Fate.REFUSED) {
+            } else if (send.fate() == Fate.REFUSED) {
                 broken.add("refused, and yet written: " + record);
             }
         }
@@ -134,32 +130,31 @@ public final class HistoryChecker {
 
     /** What anybody read while faults struck stands there in the end, at its offset. */
     public static List<String> takenBack(History history) {
-        Map<Place, Seen> inTheEnd = new HashMap<>();
-        for (Seen record : history.seen()) {
-            inTheEnd.put(new Place(record.partition(), record.offset()), record);
-        }
+        RowIndex<Seen> inTheEnd = new RowIndex<>(history.seen(), Seen::partition, Seen::offset);
         List<String> broken = new ArrayList<>();
-        for (Live read : history.live()) {
-            Seen record = read.record();
-            Seen found = inTheEnd.get(new Place(record.partition(), record.offset()));
-            if (!record.equals(found)) {
-                broken.add("read and later gone: " + read + ", in the end " + found);
+        history.live().forEach((reader, records) -> {
+            for (Seen record : records) {
+                Seen found = inTheEnd.get(record.partition(), record.offset());
+                if (!record.equals(found)) {
+                    broken.add("read and later gone: " + new Live(reader, record) + ", in the end " + found);
+                }
             }
-        }
+        });
         return broken;
     }
 
     /** One who reads along gets the offsets of a partition one after the other. */
     public static List<String> fellBack(History history) {
-        Map<Follower, Long> last = new HashMap<>();
         List<String> broken = new ArrayList<>();
-        for (Live read : history.live()) {
-            Follower who = new Follower(read.reader(), read.record().partition());
-            Long before = last.put(who, read.record().offset());
-            if (before != null && read.record().offset() != before + 1) {
-                broken.add("offset " + before + " before " + read);
+        history.live().forEach((reader, records) -> {
+            Map<Integer, Long> last = new HashMap<>();
+            for (Seen record : records) {
+                Long before = last.put(record.partition(), record.offset());
+                if (before != null && record.offset() != before + 1) {
+                    broken.add("offset " + before + " before " + new Live(reader, record));
+                }
             }
-        }
+        });
         return broken;
     }
 
@@ -180,12 +175,6 @@ public final class HistoryChecker {
     }
 
     private record Keyed(int producer, int key) {}
-
-    private record Follower(String reader, int partition) {}
-
-    private record Place(int partition, long offset) {}
-
-    private record Identity(int producer, long sequence) {}
 
     private record Stream(int producer, int partition) {}
 }

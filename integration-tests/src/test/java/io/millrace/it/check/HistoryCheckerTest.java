@@ -8,6 +8,8 @@ import io.millrace.it.check.History.Live;
 import io.millrace.it.check.History.Position;
 import io.millrace.it.check.History.Seen;
 import io.millrace.it.check.History.Send;
+import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** A checker that cannot fail proves nothing: each property is shown a history that breaks it, and it alone. */
@@ -190,6 +192,35 @@ class HistoryCheckerTest {
                 .singleElement()
                 .asString()
                 .startsWith("position 5 was committed");
+    }
+
+    @Test
+    void findsSingleFaultsInALongHistory() {
+        int count = 30_000;
+        for (int i = 0; i < count; i++) {
+            acknowledged(i % 2, i, i % 6, i / 6);
+            read(i % 6, i / 6, i % 2, i == 20_012 ? 20_006 : i);
+        }
+
+        assertThat(HistoryChecker.lost(history)).singleElement().asString().contains("sequence=20012");
+        assertThat(HistoryChecker.doubled(history)).singleElement().asString().contains("sequence=20006");
+        assertThat(HistoryChecker.invented(history)).isEmpty();
+        assertThat(history.acknowledged()).isEqualTo(count);
+    }
+
+    @Test
+    void keepsNumbersOfAnySize() {
+        List<Seen> records = IntStream.range(0, 5_000)
+                .mapToObj(i -> new Seen(
+                        7, (long) i << (i / 100), -i, i % 2 == 0 ? Long.MIN_VALUE + i : Long.MAX_VALUE - i, i << 16))
+                .toList();
+        records.forEach(history::read);
+
+        List<Seen> before = history.seen();
+        history.readAgain();
+
+        assertThat(before).isEqualTo(records);
+        assertThat(history.seen()).isEmpty();
     }
 
     private void live(String reader, Seen record) {
