@@ -230,15 +230,10 @@ public final class Admin {
      * without a timeout until every shard has a result; an interrupt cancels the verification.
      */
     public void verifyReplicas(Verification.Request request, Verification.Listener listener) {
-        try {
-            cluster.rpc()
-                    .call(
-                            ServerStream.VERIFY_REPLICAS,
-                            VerificationWire.request(request),
-                            event -> VerificationWire.tell(event, listener));
-        } catch (FaultException e) {
-            throw Failures.of(e);
-        }
+        brokers.stream(
+                ServerStream.VERIFY_REPLICAS,
+                VerificationWire.request(request),
+                event -> VerificationWire.tell(event, listener));
     }
 
     /**
@@ -277,17 +272,13 @@ public final class Admin {
 
     private ErasureReceipt erase(EraseRecordsRequest request, Consumer<ErasureReceipt.Progress> listener) {
         AtomicReference<ErasureReceipt> receipt = new AtomicReference<>();
-        try {
-            cluster.rpc().call(ServerStream.ERASE_RECORDS, request, event -> {
-                if (event.hasProgress()) {
-                    listener.accept(ErasureWire.progress(event.getProgress()));
-                } else if (event.hasReceipt()) {
-                    receipt.set(ErasureWire.receipt(event.getReceipt()));
-                }
-            });
-        } catch (FaultException e) {
-            throw Failures.of(e);
-        }
+        brokers.stream(ServerStream.ERASE_RECORDS, request, event -> {
+            if (event.hasProgress()) {
+                listener.accept(ErasureWire.progress(event.getProgress()));
+            } else if (event.hasReceipt()) {
+                receipt.set(ErasureWire.receipt(event.getReceipt()));
+            }
+        });
         ErasureReceipt found = receipt.get();
         if (found == null) {
             throw Failures.of(

@@ -12,8 +12,6 @@ import io.millrace.v1.ListRepositoriesRequest;
 import io.millrace.v1.ListRestorePointsRequest;
 import io.millrace.v1.ListRestorePointsResponse;
 import io.millrace.v1.PruneBackupsRequest;
-import io.millrace.v1.RestoreBackupRequest;
-import io.millrace.v1.RestoreBackupResponse;
 import io.millrace.v1.TestObjectStoreRequest;
 import io.millrace.v1.TestObjectStoreResponse;
 import java.time.Instant;
@@ -177,7 +175,8 @@ public final class Backups {
     /** Verifies a restore point and returns what restoring it would do. Changes nothing. */
     public Restore.Plan plan(Restore restore) {
         List<Restore.Plan> plans = new ArrayList<>();
-        stream(
+        brokers.stream(
+                BackupCalls.RESTORE,
                 BackupWire.request(restore).setDryRun(true).build(),
                 response -> plans.add(BackupWire.plan(response.getPlan())));
         return plans.get(0);
@@ -192,7 +191,7 @@ public final class Backups {
     public Restore.Progress restore(
             Restore restore, Consumer<Restore.Plan> started, Consumer<Restore.Progress> progress) {
         List<Restore.Progress> last = new ArrayList<>();
-        stream(BackupWire.request(restore).build(), response -> {
+        brokers.stream(BackupCalls.RESTORE, BackupWire.request(restore).build(), response -> {
             if (response.hasPlan()) {
                 started.accept(BackupWire.plan(response.getPlan()));
             } else if (response.hasProgress()) {
@@ -202,14 +201,6 @@ public final class Backups {
             }
         });
         return last.get(0);
-    }
-
-    private void stream(RestoreBackupRequest request, Consumer<RestoreBackupResponse> responses) {
-        try {
-            brokers.cluster().rpc().call(BackupCalls.RESTORE, request, responses);
-        } catch (FaultException e) {
-            throw Failures.of(e);
-        }
     }
 
     /** Ends the running restore, and deletes its topics. */

@@ -203,7 +203,7 @@ public final class MillraceClient implements AutoCloseable {
 
     /** Starts building a search for records of a topic. */
     public SearchBuilder search(String topic) {
-        return new SearchBuilder(cluster, topic);
+        return new SearchBuilder(calls, topic);
     }
 
     Interceptors interceptors() {

@@ -1,8 +1,6 @@
 package io.millrace.client;
 
 import com.google.protobuf.ByteString;
-import io.millrace.client.cluster.ClusterView;
-import io.millrace.client.transport.ServerStream;
 import io.millrace.error.FaultException;
 import io.millrace.v1.FieldFilter;
 import io.millrace.v1.HeaderFilter;
@@ -11,8 +9,6 @@ import io.millrace.v1.SubscribedRecord;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -21,11 +17,11 @@ import org.jspecify.annotations.Nullable;
  * omitted. Not thread safe.
  */
 public final class SearchBuilder {
-    private final ClusterView cluster;
+    private final UnaryCalls brokers;
     private final SearchRequest.Builder request;
 
-    SearchBuilder(ClusterView cluster, String topic) {
-        this.cluster = cluster;
+    SearchBuilder(UnaryCalls brokers, String topic) {
+        this.brokers = brokers;
         this.request = SearchRequest.newBuilder().setTopic(topic);
     }
 
@@ -114,25 +110,19 @@ public final class SearchBuilder {
     }
 
     /**
-     * Runs the search, and returns how it ended. An interrupt, or an exception from a callback, cancels it.
+     * Runs the search, and returns how it ended. An interrupt, or an exception from a callback, cancels it. If
+     * a leader changes or the broker stops, it continues without a gap or a duplicate.
      *
      * @param matches called on this thread, in offset order within each partition
      * @param listener called on this thread, after the matches that precede the progress
      * @throws MillraceException on failure; the search can resume from the last progress
      */
     public SearchProgress run(Consumer<ConsumerRecord> matches, Consumer<SearchProgress> listener) {
-        AtomicReference<SearchProgress> last = new AtomicReference<>();
         try {
-            cluster.rpc().call(ServerStream.SEARCH, request.build(), response -> {
-                response.getRecordsList().forEach(one -> matches.accept(record(one)));
-                SearchProgress progress = SearchProgress.of(response);
-                last.set(progress);
-                listener.accept(progress);
-            });
+            return new SearchRun(brokers, request.build(), one -> matches.accept(record(one)), listener).run();
         } catch (FaultException e) {
             throw Failures.of(e);
         }
-        return Objects.requireNonNull(last.get());
     }
 
     private ConsumerRecord record(SubscribedRecord wire) {

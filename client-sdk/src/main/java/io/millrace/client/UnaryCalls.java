@@ -1,14 +1,25 @@
 package io.millrace.client;
 
 import io.millrace.client.cluster.ClusterView;
+import io.millrace.client.transport.ServerStream;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.FaultException;
+import java.util.function.Consumer;
 
 /** Calls any broker of the cluster, and throws its errors as {@link MillraceException}. Thread safe. */
 record UnaryCalls(ClusterView cluster, long timeoutNanos) {
     <Q, R> R call(Unary<Q, R> unary, Q request) {
         try {
             return cluster.rpc().call(unary, request, timeoutNanos);
+        } catch (FaultException e) {
+            throw Failures.of(e);
+        }
+    }
+
+    /** Passes on the responses of a stream. The timeout limits only the retries before the first of them. */
+    <Q, R> void stream(ServerStream<Q, R> stream, Q request, Consumer<R> each) {
+        try {
+            cluster.rpc().call(stream, request, timeoutNanos, each);
         } catch (FaultException e) {
             throw Failures.of(e);
         }

@@ -65,6 +65,8 @@ import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.PublishRequest;
 import io.millrace.v1.PublishResponse;
 import io.millrace.v1.PublishResult;
+import io.millrace.v1.SearchRequest;
+import io.millrace.v1.SearchResponse;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.TopicDescription;
 import java.io.IOException;
@@ -126,6 +128,15 @@ final class FakeBroker implements AutoCloseable {
 
     /** What the next descriptions of a topic fail with. Under the lock. */
     final Deque<Fault> describeFaults = new ArrayDeque<>();
+
+    /** Search requests, and the replies to the next ones; the last reply repeats. Under the lock. */
+    final List<SearchRequest> searches = new ArrayList<>();
+
+    final Deque<SearchReply> searchReplies = new ArrayDeque<>();
+
+    /** Responses, and the fault that follows them, if any. */
+    record SearchReply(
+            List<SearchResponse> responses, @Nullable Fault fault) {}
 
     private final List<Parked> parked = new ArrayList<>();
     private int mostParked;
@@ -543,6 +554,20 @@ final class FakeBroker implements AutoCloseable {
     // ---- fetch
 
     private final class Fetches extends FetchServiceGrpc.FetchServiceImplBase {
+        @Override
+        public void search(SearchRequest request, StreamObserver<SearchResponse> to) {
+            synchronized (lock) {
+                searches.add(request);
+                SearchReply reply = searchReplies.size() > 1 ? searchReplies.remove() : searchReplies.element();
+                reply.responses().forEach(to::onNext);
+                if (reply.fault() == null) {
+                    to.onCompleted();
+                } else {
+                    to.onError(status(reply.fault()));
+                }
+            }
+        }
+
         @Override
         public StreamObserver<FetchRequest> fetch(StreamObserver<FetchResponse> to) {
             return new StreamObserver<>() {

@@ -401,7 +401,7 @@ public final class ClusterView {
         return known.after(broker);
     }
 
-    long nanos() {
+    public long nanos() {
         return nanos.getAsLong();
     }
 
@@ -413,7 +413,7 @@ public final class ClusterView {
     /**
      * Pauses after this number of failures. Returns false immediately if the next attempt would have too little time.
      */
-    boolean pauseBefore(long deadlineNanos, int failures) {
+    public boolean pauseBefore(long deadlineNanos, int failures) {
         long pause = backoff.nanos(failures, random);
         if (!Backoff.isWorthwhile(pause, deadlineNanos - nanos.getAsLong())) {
             return false;

@@ -16,6 +16,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +89,46 @@ public final class Rpc {
             long waitNanos,
             Consumer<BrokerAddress> answered) {
         long deadline = nanos.getAsLong() + timeoutNanos;
+        return retry(
+                (connection, attempt) ->
+                        connection.call(unary, request, Math.max(waitNanos, attemptNanos(unary, attempt, deadline))),
+                fault -> fault.effect() != Effect.UNKNOWN || unary.isRepeatable(),
+                first,
+                deadline,
+                answered);
+    }
+
+    /**
+     * Passes on the responses of a stream until its end. The call is retried within the timeout, but only until the first
+     * response, which cannot be undone.
+     */
+    public <Q, R> void call(ServerStream<Q, R> stream, Q request, long timeoutNanos, Consumer<R> each) {
+        AtomicBoolean isAnswering = new AtomicBoolean();
+        retry(
+                (connection, attempt) -> {
+                    connection.call(stream, request, answer -> {
+                        isAnswering.set(true);
+                        each.accept(answer);
+                    });
+                    return true;
+                },
+                fault -> fault.effect() != Effect.UNKNOWN && !isAnswering.get(),
+                null,
+                nanos.getAsLong() + timeoutNanos,
+                broker -> {});
+    }
+
+    private interface Attempt<R> {
+        /** @param attempt counts from 1 */
+        R run(Connection connection, int attempt);
+    }
+
+    private <R> R retry(
+            Attempt<R> attempt,
+            Predicate<Fault> isSafeToRepeat,
+            @Nullable BrokerAddress first,
+            long deadline,
+            Consumer<BrokerAddress> answered) {
         BrokerAddress to = first == null ? brokers.current() : first;
         int failures = 0;
         int moves = 0;
@@ -95,8 +136,7 @@ public final class Rpc {
             Connection connection = connections.to(to);
             failures++;
             try {
-                R response =
-                        connection.call(unary, request, Math.max(waitNanos, attemptNanos(unary, failures, deadline)));
+                R response = attempt.run(connection, failures);
                 brokers.up(to);
                 answered.accept(to);
                 return response;
@@ -107,8 +147,7 @@ public final class Rpc {
                 if (silent) {
                     brokers.down(to);
                 }
-                boolean isOpen = fault.effect() == Effect.UNKNOWN && !unary.isRepeatable();
-                if (!fault.code().isRetryable() || isOpen || left <= 0) {
+                if (!fault.code().isRetryable() || !isSafeToRepeat.test(fault) || left <= 0) {
                     throw e;
                 }
                 BrokerAddress leader = followLeaders ? leaderIn(fault) : null;
@@ -126,35 +165,6 @@ public final class Rpc {
                     moves = 0;
                 }
                 to = next;
-            }
-        }
-    }
-
-    /**
-     * Calls the first broker that responds, and passes on its responses until the end. If that broker fails later, the
-     * call fails, because the previous responses cannot be undone.
-     */
-    public <Q, R> void call(ServerStream<Q, R> stream, Q request, Consumer<R> each) {
-        BrokerAddress to = brokers.current();
-        AtomicBoolean isAnswering = new AtomicBoolean();
-        for (int tries = 1; ; tries++) {
-            Connection connection = connections.to(to);
-            try {
-                connection.call(stream, request, answer -> {
-                    isAnswering.set(true);
-                    each.accept(answer);
-                });
-                brokers.up(to);
-                return;
-            } catch (FaultException e) {
-                if (connection.isOwn(e.fault())) {
-                    brokers.down(to);
-                }
-                boolean isElsewhere = connection.isOwn(e.fault()) || e.fault().code() == ErrorCode.STOPPING;
-                if (isAnswering.get() || !isElsewhere || tries >= brokers.count()) {
-                    throw e;
-                }
-                to = brokers.after(to);
             }
         }
     }

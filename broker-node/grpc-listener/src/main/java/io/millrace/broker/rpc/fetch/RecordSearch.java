@@ -2,6 +2,7 @@ package io.millrace.broker.rpc.fetch;
 
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.common.Faults;
+import io.millrace.management.wire.SearchLimits;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
@@ -20,9 +21,6 @@ import org.jspecify.annotations.Nullable;
  * resume after any of them without a gap or a duplicate. Used by one thread at a time.
  */
 final class RecordSearch implements StreamedRead<SearchResponse> {
-    private static final long DEFAULT_LIMIT = 100;
-    private static final long DEFAULT_BYTES = 4L << 30;
-    private static final long DEFAULT_MILLIS = 20_000;
     private static final long MAX_MILLIS = 600_000;
     private static final long PROGRESS_MILLIS = 200;
 
@@ -53,24 +51,19 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
                     plan.topic().resource(),
                     "Search limits must not be negative, and the time limit must not exceed 10 minutes.");
         }
+        SearchLimits limits = SearchLimits.of(request);
         this.plan = plan;
         this.deadlines = deadlines;
-        this.messages = new RecordMessages(
-                request.getTopic(), new SearchFilter(request), orDefault(request.getLimit(), DEFAULT_LIMIT));
-        this.maxBytes = orDefault(request.getMaxBytes(), DEFAULT_BYTES);
+        this.messages = new RecordMessages(request.getTopic(), new SearchFilter(request), limits.matches());
+        this.maxBytes = limits.bytes();
         this.progressDueNanos = deadlines.nanos().getAsLong();
-        this.endNanos =
-                progressDueNanos + TimeUnit.MILLISECONDS.toNanos(orDefault(request.getMaxMillis(), DEFAULT_MILLIS));
+        this.endNanos = progressDueNanos + TimeUnit.MILLISECONDS.toNanos(limits.millis());
         this.startPosition = plan.position();
         this.totalOffsets = plan.remaining().stream()
                 .filter(PartitionRange::hasTo)
                 .mapToLong(range -> range.getTo() - range.getFrom())
                 .sum();
         this.reading = nextReading();
-    }
-
-    private static long orDefault(long value, long standard) {
-        return value == 0 ? standard : value;
     }
 
     private FetchSubscription nextReading() {
