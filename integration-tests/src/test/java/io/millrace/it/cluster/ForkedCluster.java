@@ -65,6 +65,7 @@ public final class ForkedCluster implements AutoCloseable {
     /** Commands that run brokers, such as a tracer, by broker. */
     private final Map<Integer, List<String>> wrappers;
 
+    private final Map<Integer, List<String>> ownSettings = new HashMap<>();
     private final Set<Integer> paused = new TreeSet<>();
     private final MillraceClient client;
     private String seeds = "";
@@ -204,6 +205,11 @@ public final class ForkedCluster implements AutoCloseable {
         Stream.of(settings).forEach(setting -> brokerOptions.add("--set=" + setting));
     }
 
+    /** From its next start on a broker also has these settings, instead of those of the previous call. */
+    public void configure(int id, List<String> settings) {
+        ownSettings.put(id, settings);
+    }
+
     /** Starts one broker for each port of a {@link Breakpoint}, on loopback, on machines that can have faults. */
     public static ForkedCluster startWithDebugPorts(Path directory, List<Integer> debugPorts, String... brokerOptions) {
         Map<Integer, List<String>> wrappers = new HashMap<>();
@@ -258,6 +264,7 @@ public final class ForkedCluster implements AutoCloseable {
             set(options, "kafka.port", Integer.toString(own[5]));
         }
         options.addAll(brokerOptions);
+        ownSettings.getOrDefault(id, List.of()).forEach(setting -> options.add("--set=" + setting));
         Map<String, String> environment =
                 machines.isEmpty() ? Map.of() : machine(id).environment();
         List<String> wrapper = new ArrayList<>(network.wrapper(id));
@@ -267,7 +274,7 @@ public final class ForkedCluster implements AutoCloseable {
     }
 
     /** The first release had no listeners for Kafka and AMQP clients. */
-    private boolean runsFirstRelease(int id) {
+    public boolean runsFirstRelease(int id) {
         Path launcher = builds.get(id);
         return launcher != null
                 && Stream.of(launcher.resolveSibling("lib").toFile().list())

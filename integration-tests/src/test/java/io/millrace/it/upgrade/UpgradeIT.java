@@ -1,7 +1,9 @@
-package io.millrace.it;
+package io.millrace.it.upgrade;
 
+import static io.millrace.it.upgrade.UpgradedCluster.EVENTUALLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.linesOf;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.millrace.client.Admin;
 import io.millrace.client.ClientConfig;
@@ -26,22 +28,23 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three brokers under load are restarted one after the other, as an upgrade does it. With {@code -Dmillrace.other-lib=FOLDER}, the jars of another build, they begin as that one, come to this one, go back, and come again.
- * A broker transfers its leadership when it stops, and becomes ready again while the writes continue.
- * Prints the longest time that a partition went without an acknowledgement; {@code -Dmillrace.rate} is sends a second, and has it wait until leaders have come back to each broker, which
- * is part of the figure.
+ * Three brokers under load are restarted one after the other. {@code -Dmillrace.other-lib=FOLDER} names the jars of an
+ * earlier release, from which they are then upgraded. Prints the longest time that a partition went without an
+ * acknowledgement. {@code -Dmillrace.rate} sets the sends per second, and makes each step wait until leadership has returned
+ * to the broker, which is part of that figure.
  */
 @FullStage
-@Timeout(900)
 class UpgradeIT {
+    static final String LOAD = "t";
+
     private static final int RATE = Integer.getInteger("millrace.rate", 2_000);
     private static final int PRODUCERS = 2;
     private static final int PARTITIONS = 6;
@@ -51,51 +54,86 @@ class UpgradeIT {
     private static final Duration CALM = Duration.ofSeconds(System.getProperty("millrace.rate") == null ? 0 : 12);
 
     @Test
-    void aRollingRestartLosesNothing(@TempDir Path directory) {
-        String named = System.getProperty("millrace.other-lib", "");
-        Path other = named.isEmpty() ? null : Path.of(named);
-        Workload.Size size = new Workload.Size(PRODUCERS, 1, PARTITIONS, 24, RATE / PRODUCERS, 200);
-        try (ForkedCluster cluster = ForkedCluster.startBuild(other, directory, 3)) {
-            cluster.awaitHealthy();
-            cluster.createTopic(NewTopic.of("t", PARTITIONS).replicatedBy(3));
-            try (Workload load = new Workload(cluster.bootstrap(), "t", size)) {
-                load.start();
-                load.awaitProgress(RECOVERY);
-                load.runFor(CALM); // nobody upgrades a cluster in its first seconds
-                if (other == null) {
-                    assertThat(roll("restart", cluster, load, null))
-                            .as("brokers that transferred the leadership of a data shard when they stopped")
-                            .isPositive();
-                } else {
-                    roll("upgrade", cluster, load, null);
-                    roll("back", cluster, load, other);
-                    roll("upgrade again", cluster, load, null);
-                    finish(cluster);
-                    load.awaitProgress(RECOVERY);
-                }
-                load.finish();
-                List<String> violations = HistoryChecker.violations(load.history());
+    @Timeout(2_700)
+    void aRollingRestartLosesNothing(@TempDir Path directory) throws Exception {
+        String released = System.getProperty("millrace.other-lib", "");
+        if (released.isEmpty()) {
+            restart(directory);
+        } else {
+            upgrade(directory, Path.of(released));
+        }
+    }
+
+    /** A broker transfers its leadership when it stops, and becomes ready again while the writes continue. */
+    private static void restart(Path directory) {
+        try (ForkedCluster cluster = ForkedCluster.start(directory, 3);
+                Workload load = startLoad(cluster)) {
+            assertThat(roll("restart", cluster, load, id -> {}))
+                    .as("brokers that transferred the leadership of a data shard when they stopped")
+                    .isPositive();
+            check(load);
+        }
+    }
+
+    private static void upgrade(Path directory, Path released) throws Exception {
+        try (UpgradedCluster cluster = new UpgradedCluster(directory, released)) {
+            ForkedCluster brokers = cluster.brokers;
+            brokers.awaitHealthy();
+            NewFeatures features = new NewFeatures(cluster);
+            try (Workload load = startLoad(brokers)) {
+                roll("upgrade", brokers, load, id -> cluster.install(id, null));
+                features.assertDataUnchanged();
+                roll("back", brokers, load, id -> cluster.install(id, released));
+                features.assertDataUnchanged();
+                roll("upgrade again", brokers, load, id -> cluster.install(id, null));
+
+                load.gaps().begin();
+                Admin admin = cluster.client.admin();
                 System.out.printf(
-                        "upgrade: %s; %d lost, %d doubled, %d violations%n",
-                        load.history().summary(),
-                        HistoryChecker.lost(load.history()).size(),
-                        HistoryChecker.doubled(load.history()).size(),
-                        violations.size());
-                assertThat(violations).isEmpty();
-                assertThat(load.history().acknowledged()).isPositive();
+                        "upgrade: formats %d, finalized %d%n",
+                        admin.describeCluster().formats(), admin.finalizeFormats());
+                assertAll(features::useAll, () -> {
+                    load.awaitProgress(RECOVERY);
+                    System.out.printf(
+                            "upgrade: new features: longest gap %d ms%n",
+                            load.gaps().longestMillis());
+                    check(load);
+                });
             }
         }
     }
 
-    /** Until then nothing was written that the other build cannot read. */
-    private static void finish(ForkedCluster cluster) {
-        int before = cluster.admin().describeCluster().formats();
+    private static Workload startLoad(ForkedCluster cluster) {
+        cluster.awaitHealthy();
+        cluster.createTopic(NewTopic.of(LOAD, PARTITIONS).replicatedBy(3));
+        Workload load = new Workload(
+                cluster.bootstrap(), LOAD, new Workload.Size(PRODUCERS, 1, PARTITIONS, 24, RATE / PRODUCERS, 200));
+        load.start();
+        try {
+            load.awaitProgress(RECOVERY);
+        } catch (RuntimeException e) {
+            load.close();
+            throw e;
+        }
+        load.runFor(CALM); // nobody upgrades a cluster in its first seconds
+        return load;
+    }
+
+    private static void check(Workload load) {
+        load.finish();
+        List<String> violations = HistoryChecker.violations(load.history());
         System.out.printf(
-                "upgrade: formats %d, finalised %d%n", before, cluster.admin().finalizeFormats());
+                "upgrade: %s; %d lost, %d doubled, %d violations%n",
+                load.history().summary(),
+                HistoryChecker.lost(load.history()).size(),
+                HistoryChecker.doubled(load.history()).size(),
+                violations.size());
+        assertThat(violations).isEmpty();
+        assertThat(load.history().acknowledged()).isPositive();
     }
 
     /** Each broker in turn: the next one when all is well again. Returns how many transferred a data shard. */
-    private static int roll(String name, ForkedCluster cluster, Workload load, @Nullable Path lib) {
+    private static int roll(String name, ForkedCluster cluster, Workload load, IntConsumer install) {
         long longest = 0;
         int transferred = 0;
         for (int id : cluster.ids()) {
@@ -103,7 +141,7 @@ class UpgradeIT {
             long before = transfers(cluster, id);
             Duration stop = cluster.stop(id);
             transferred += transfers(cluster, id) > before ? 1 : 0;
-            cluster.install(id, lib);
+            install.accept(id);
             cluster.restart(id);
             cluster.awaitReady(id);
             cluster.awaitWhole();
@@ -133,12 +171,12 @@ class UpgradeIT {
     private static void inspect(String bootstrap, boolean isUpgraded) {
         try (MillraceClient client = Millrace.connect(
                 ClientConfig.builder().bootstrap(bootstrap).forward(true).build())) {
-            client.queues().createIfAbsent("q", "t", true, QueueSettings.DEFAULT);
+            client.queues().createIfAbsent("q", LOAD, true, QueueSettings.DEFAULT);
             QueueInspector queue = client.queues().inspect("q");
             for (int number = 0; number < PARTITIONS; number++) {
                 List<OffsetRange> first = List.of(OffsetRange.of(number, 0));
                 MessagePage.Position start = new MessagePage.Position(number, 0);
-                assertThat(isSupported(() -> assertThat(client.search("t")
+                assertThat(isSupported(() -> assertThat(client.search(LOAD)
                                                 .ranges(first)
                                                 .run(record -> {})
                                                 .scannedOffsets())
@@ -153,8 +191,9 @@ class UpgradeIT {
                                 .skipped())
                         .isOne());
             }
-            isSupported(() ->
-                    assertThat(queue.consumers().problems()).allMatch(problem -> problem.contains("older release")));
+            // The list does not wait for a shard that is changing its leader.
+            isSupported(() -> EVENTUALLY.untilAsserted(() ->
+                    assertThat(queue.consumers().problems()).allMatch(problem -> problem.contains("older release"))));
         }
     }
 

@@ -1,0 +1,117 @@
+package io.millrace.it.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.client.ClientConfig;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.it.cluster.CliTool;
+import io.millrace.it.cluster.ForkedCluster;
+import io.millrace.testing.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
+import org.jspecify.annotations.Nullable;
+
+/** Three brokers on loopback that begin with an earlier release, and room for a fourth. Used by one thread. */
+final class UpgradedCluster implements AutoCloseable {
+    static final ConditionFactory EVENTUALLY = Awaitility.await()
+            .atMost(Duration.ofMinutes(3))
+            .pollInterval(Duration.ofMillis(100))
+            .pollInSameThread();
+
+    private static final int CAPACITY = 4;
+
+    final ForkedCluster brokers;
+    final MillraceClient client;
+    final Path directory;
+
+    /** Whether the earlier release serves Kafka and AMQP clients. */
+    final boolean hadAllProtocols;
+
+    private final List<Integer> kafkaPorts = FreePorts.take(CAPACITY);
+    private final List<Integer> amqpPorts = FreePorts.take(CAPACITY);
+    private final List<Integer> managementPorts = FreePorts.take(CAPACITY);
+
+    UpgradedCluster(Path directory, Path released) throws IOException {
+        this.directory = directory;
+        Files.createDirectories(directory.resolve("store"));
+        Files.createDirectories(directory.resolve("sources"));
+        brokers = ForkedCluster.empty(directory, CAPACITY, config -> config);
+        brokers.useSeeds(3);
+        for (int id = 1; id <= 3; id++) {
+            install(id, released);
+            brokers.join();
+        }
+        hadAllProtocols = !brokers.runsFirstRelease(1);
+        client = connect(brokers.bootstrap());
+    }
+
+    static MillraceClient connect(String bootstrap) {
+        return Millrace.connect(ClientConfig.builder()
+                .bootstrap(bootstrap)
+                .requestTimeout(Duration.ofMinutes(1))
+                .build());
+    }
+
+    /**
+     * From its next start on, a broker runs these jars, with the settings that they know.
+     *
+     * @param lib null: the build under test
+     */
+    void install(int id, @Nullable Path lib) {
+        brokers.install(id, lib);
+        List<String> settings = new ArrayList<>();
+        if (!brokers.runsFirstRelease(id)) {
+            settings.addAll(List.of("kafka.port=" + kafkaPorts.get(id - 1), "amqp.port=" + amqpPort(id)));
+        }
+        if (lib == null) {
+            settings.addAll(List.of("amqp.management-port=" + managementPort(id), storeSetting(), sourcesSetting()));
+        }
+        brokers.configure(id, settings);
+    }
+
+    String storeSetting() {
+        return "object-store.url=" + directory.resolve("store");
+    }
+
+    String sourcesSetting() {
+        return "mirror.sources=" + directory.resolve("sources");
+    }
+
+    void addSource(String name, String kafkaBootstrap) throws IOException {
+        Files.writeString(directory.resolve("sources/" + name + ".properties"), "bootstrap.servers=" + kafkaBootstrap);
+    }
+
+    String kafkaBootstrap() {
+        return brokers.ids().stream()
+                .map(id -> "127.0.0.1:" + kafkaPorts.get(id - 1))
+                .collect(Collectors.joining(","));
+    }
+
+    int amqpPort(int id) {
+        return amqpPorts.get(id - 1);
+    }
+
+    int managementPort(int id) {
+        return managementPorts.get(id - 1);
+    }
+
+    /** Runs a command that must succeed. */
+    void run(String command) {
+        CliTool.Run run = CliTool.in(directory, brokers.bootstrap()).run(command.split(" ", -1));
+        assertThat(run.exitCode()).as("%s%n%s%s", command, run.out(), run.err()).isZero();
+    }
+
+    @Override
+    public void close() {
+        client.close();
+        brokers.close();
+    }
+}
