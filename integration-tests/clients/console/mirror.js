@@ -32,6 +32,21 @@ async function createLink(page) {
   await page.locator('.chart', { hasText: 'Time behind' }).getByText('max').waitFor();
   await go(page, '#/topics');
   await row(page, 'orders').getByText('mirror', { exact: true }).waitFor();
+  await go(page, '#/topic/orders');
+  await buttonIn(page, 'Delete').waitFor();
+  assert.deepEqual(await page.locator('.heading button').allInnerTexts(), ['Delete'], 'only the link changes a mirror');
+}
+
+/** The groups are given, because a real backlog is reported only after a minute. */
+async function ignoreCopiedGroups(page) {
+  const idle = (name, topic) => ({ name, state: 'EMPTY', lag: { topics: [{ topic, records: '5', millis: '120000' }] } });
+  const json = { groups: [idle('copied', 'orders'), idle('local', 'refunds')], problems: [] };
+  await page.route('**/ListGroups', (route) => route.fulfill({ json }));
+  await go(page, '#/');
+  await page.getByText('Link old has problems with 1 topic.').waitFor();
+  await page.getByText('Group local has a lag').waitFor();
+  assert.equal(await page.getByText('Group copied has a lag').count(), 0);
+  await page.unroute('**/ListGroups');
 }
 
 const show = (page) =>
@@ -65,7 +80,7 @@ async function switchOver(page) {
 }
 
 await withBrowser(async (browser) => {
-  await onPage(browser, 'desktop', createLink, show);
+  await onPage(browser, 'desktop', createLink, ignoreCopiedGroups, show);
   await onPage(browser, 'phone', show);
   await onPage(browser, 'desktop', switchOver);
 });

@@ -63,12 +63,14 @@ export const clusterFindings = (cluster, metrics) => [
   ),
 ];
 
-/** @type {(group: import('../api/groups.js').Group, metrics: Metrics) => Finding[]} */
-function groupFindings({ name, state, lagRecords, lagMillis }, metrics) {
+/** @type {(group: import('../api/groups.js').Group, metrics: Metrics, mirrors: Set<string>) => Finding[]} */
+function groupFindings({ name, state, topics, lagRecords, lagMillis }, metrics, mirrors) {
   const target = href(['group', name]);
   const lag = plural(lagRecords, 'record');
   const earlier = metrics.values('group.lag.records', name).slice(-TREND_SAMPLES).find(Number.isFinite) ?? NaN;
   if (!(lagRecords > 0) || lagRecords < earlier) return [];
+  // The consumers of a copied group run at the source.
+  if (state === 'EMPTY' && topics.every(({ topic }) => mirrors.has(topic))) return [];
   // Consumers that assign partitions themselves are not members, so a young backlog proves nothing.
   if (state === 'EMPTY')
     return report(
@@ -180,7 +182,7 @@ export async function loadApplications(options) {
     groups,
     queues,
     quotas: quotas.filter(({ type, name }) => name === (type === 'USER' ? session.user : session.namespace)),
-    findings: [
+    findings: (/** @type {Set<string>} */ mirrors) => [
       ...report(
         problems.length || groups.some((group) => !group.lag),
         href(['groups']),
@@ -188,7 +190,7 @@ export async function loadApplications(options) {
         problems[0] ?? 'Their leaders did not respond in time.',
       ),
       ...quotas.flatMap(quotaFindings),
-      ...groups.flatMap((group) => groupFindings(group, metrics)),
+      ...groups.flatMap((group) => groupFindings(group, metrics, mirrors)),
       ...queues.flatMap((queue) => queueFindings(queue, withDeadLetters.includes(queue.name), metrics)),
       ...exchanges.flatMap(routeFindings),
     ],

@@ -27,14 +27,17 @@ const CHARTS = [
 /** @type {Record<string, import('../components/parts.js').Tone>} */
 const TONES = { MIRRORING: 'good', FAILED: 'bad', PROMOTING: 'warn' };
 
+/** @param {Api.TopicDescription} topic */
+export const isMirror = ({ mirror }) => Boolean(mirror && mirror.state !== 'PROMOTED');
+
 /**
  * Marks a topic to which clients cannot write.
  * @param {Api.TopicDescription} topic
  */
-export function writeModeBadge({ mirror, readOnly }) {
-  if (mirror?.state === 'FAILED') return badge('mirror failed', 'bad');
-  if (mirror && mirror.state !== 'PROMOTED') return badge('mirror');
-  return when(readOnly, () => badge('read-only'));
+export function writeModeBadge(topic) {
+  if (topic.mirror?.state === 'FAILED') return badge('mirror failed', 'bad');
+  if (isMirror(topic)) return badge('mirror');
+  return when(topic.readOnly, () => badge('read-only'));
 }
 
 /** @param {Options} options */
@@ -85,11 +88,14 @@ const linkedFindings = (descriptions) =>
   descriptions.flatMap((one) => findingsOf(one).map((finding) => ({ ...finding, href: addressOf(required(one.link)) })));
 
 /**
- * Returns the problems for the overview.
- * @type {(options: Options) => Promise<Finding[]>}
+ * Returns the problems for the overview, and the topics that links copy into this namespace.
+ * @param {Options} options
  */
-export const loadMirrorFindings = async (options) =>
-  (await hasRight(['monitor', 'cluster'])) ? linkedFindings(await describeAll(options)) : [];
+export async function loadMirrors(options) {
+  const descriptions = (await hasRight(['monitor', 'cluster'])) ? await describeAll(options) : [];
+  const here = descriptions.filter((one) => required(one.link).namespace === session.namespace);
+  return { findings: linkedFindings(descriptions), topics: new Set(here.flatMap(({ topics }) => copying(topics).map(({ name }) => name))) };
+}
 
 /** @param {Api.LinkDescription} description */
 function linkState({ link: info, problem }) {
@@ -102,7 +108,7 @@ const linkTable = (descriptions) =>
   table(descriptions, {
     label: 'Links',
     key: (row) => required(row.link).name,
-    empty: html`No links yet. A link needs the client configuration of its source on every broker, in the directory <code>mirror.sources</code>.`,
+    empty: html`<p>No links yet. First put the client configuration of the source into the directory <code>mirror.sources</code> of every broker.</p>`,
     columns: [
       {
         name: 'Link',

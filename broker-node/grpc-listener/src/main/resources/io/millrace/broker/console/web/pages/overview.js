@@ -18,7 +18,7 @@ import { loadBackupFindings } from './backup.js';
 import { replicaMoves } from './brokers.js';
 import { connectPanel } from './connect.js';
 import { clusterFindings, failedCheck, loadApplications } from './health.js';
-import { loadMirrorFindings } from './mirrors.js';
+import { loadMirrors } from './mirrors.js';
 import { MESSAGE_COLUMNS } from './queues.js';
 import { quotaTable } from './quotas.js';
 
@@ -103,7 +103,7 @@ export function overviewPage(_, signal) {
   const metrics = poll(signal, 15, (options) => readMetrics({ figures: [...TILES.map(([, figure]) => figure), 'disk.full'] }, options));
   const applications = poll(signal, 5, loadApplications);
   const backup = poll(signal, 15, loadBackupFindings);
-  const mirrors = poll(signal, 15, loadMirrorFindings);
+  const mirrors = poll(signal, 15, loadMirrors);
   const topics = poll(signal, 10, (options) => call('Admin.ListTopics', { withoutPartitions: true, limit: 1 }, options));
   const connect = connectPanel(signal);
 
@@ -114,9 +114,9 @@ export function overviewPage(_, signal) {
         ...failedCheck('the cluster', cluster.error),
         ...clusterFindings(described, past),
         ...(backup.value ?? []),
-        ...(mirrors.value ?? []),
+        ...(mirrors.value?.findings ?? []),
         ...failedCheck('groups and queues', !cluster.error && applications.error),
-        ...(applications.value?.findings ?? []),
+        ...(applications.value?.findings(mirrors.value?.topics ?? new Set()) ?? []),
       ];
       return html`
       ${verdict(described, findings, !applications.value && !applications.error)}

@@ -17,7 +17,7 @@ import { html, when } from '../view.js';
 import { exclusion } from './balancing.js';
 import { leaderLink } from './brokers.js';
 import { GROUP_COLUMNS } from './groups.js';
-import { writeModeBadge } from './mirrors.js';
+import { isMirror, writeModeBadge } from './mirrors.js';
 import { QUEUE_COLUMNS } from './queues.js';
 import { recordsTab } from './records.js';
 import { APPEND_RATE } from './topics.js';
@@ -142,7 +142,7 @@ function topicFigures(topic, metrics) {
  */
 function writeMode(topic) {
   const { mirror, readOnly } = topic;
-  if (mirror && mirror.state !== 'PROMOTED') {
+  if (mirror && isMirror(topic)) {
     return html`${writeModeBadge(topic)} Copied from ${mirror.sourceName} by link ${link(['mirror', mirror.link])}. ${mirror.problem}`;
   }
   return readOnly ? html`${writeModeBadge(topic)} The topic refuses new records.` : undefined;
@@ -176,9 +176,8 @@ export function topicPage(name, signal) {
       parent: 'Topics',
       about: described.value && writeMode(described.value),
       actions: when(described.value, (topic) => [
-        button(publishRecord(name), 'primary'),
-        button(addPartitions(topic)),
-        button(trimTopic(topic)),
+        when(!isMirror(topic) && !topic.readOnly, () => button(publishRecord(name), 'primary')),
+        when(!isMirror(topic), () => [button(addPartitions(topic)), button(trimTopic(topic))]),
         button(deleteTopic(name)),
       ]),
     })}
