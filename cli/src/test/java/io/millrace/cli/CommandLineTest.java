@@ -76,6 +76,22 @@ class CommandLineTest {
     }
 
     @Test
+    void theManualListsEveryCommand() throws IOException {
+        List<String> rows = Files.readAllLines(Path.of("../docs/reference/commands.md"));
+        for (CommandLine command :
+                Main.commandLine(fake.plain()).getSubcommands().values()) {
+            String name = "`" + command.getCommandName() + "`";
+            List<String> subcommands = command.getSubcommands().values().stream()
+                    .map(subcommand -> "`" + subcommand.getCommandName() + "`")
+                    .toList();
+            assertThat(rows)
+                    .as("a row for %s with %s", name, subcommands)
+                    .anyMatch(row -> row.matches("\\| [^|]*" + name + ".*")
+                            && subcommands.stream().allMatch(row::contains));
+        }
+    }
+
+    @Test
     void saysVersion() {
         assertThat(run("version")).isZero();
         assertThat(fake.out()).matches("(?s)millrace \\d+\\.\\d+\\.\\d+.*\nJava \\d+.*\n");
