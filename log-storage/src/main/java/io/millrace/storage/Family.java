@@ -28,7 +28,7 @@ public enum Family {
     QUEUE("queue"),
     /** Due times: reserved. */
     DUE("due"),
-    /** Message ids: reserved. */
+    /** Message IDs within the deduplication window of each partition. */
     IDS("ids"),
     /** (partition, producer id) → open transaction and fence; first offsets of the open transactions. */
     OPEN("open"),

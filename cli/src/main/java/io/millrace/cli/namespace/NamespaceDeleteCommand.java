@@ -9,7 +9,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "delete",
         header = "Delete a namespace with its exchanges and ACL rules.",
-        description = "The namespace must not contain any topics, groups or users.",
+        description = "The namespace must not contain any topics, groups, users, links or open transactions.",
         footer = {"", "Examples:", "  millrace namespace delete acme"})
 final class NamespaceDeleteCommand extends ClientCommand {
     @Parameters(paramLabel = "NAME", description = "Namespace name.")

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param factsLength size of its facts in bytes; 0: it has none
  * @param producerId -1: none
  * @param leaderEpoch epoch base of the partition + Raft term; for a mirrored batch, that of its source
- * @param coordinatorEpoch of the transaction coordinator, for control batches: reserved
+ * @param coordinatorEpoch always 0: the transaction coordinator has no epoch
  * @param mirrored a link has copied the batch. It may skip offsets, and changes no state of producers or transactions
  * @param transaction null: the batch belongs to no transaction
  */

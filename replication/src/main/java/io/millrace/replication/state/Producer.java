@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * and a stale batch.
  *
  * @param epoch of its last batch
- * @param coordinatorEpoch reserved for transactions
- * @param openFrom first offset of its open transaction; -1: none. Reserved
+ * @param coordinatorEpoch always 0; kept for the stored format
+ * @param openFrom always -1; kept for the stored format. Open transactions have their own rows
  * @param batches its last batches under this epoch, oldest first, at most {@link #BATCHES_KEPT}
  */
 public record Producer(short epoch, int coordinatorEpoch, long openFrom, List<Batch> batches) {

@@ -75,7 +75,7 @@ class TopicSettingTest {
                 ```
 
                 Sizes and durations are plain numbers, or have a unit: `64KiB`, `10MB`, `90s`, `1h30m`, `7d`.
-                Kafka clients use the Kafka name where there is one. Kafka's other topic settings are stored, and have no effect.
+                Kafka clients use the Kafka name where there is one. See [Kafka compatibility](kafka.md#topic-settings) for Kafka's other settings.
                 The retention settings apply only if `cleanup.policy` includes `delete`.
                 For the settings of a broker, see [configuration](configuration.md).
 
