@@ -24,21 +24,18 @@ done
 [[ "$DURATION" =~ ^[1-9][0-9]*$ ]] || { echo "--seconds takes a positive number." >&2; exit 2; }
 
 . integration-tests/show/common.sh
+. integration-tests/show/maven.sh
 
-# Fails also if no test of the class has run, or if one was skipped.
-maven() { # TESTS MAVEN-OPTION...
-  local class="${1%#*}" log="$OUT/$1.log" status
-  ./mvnw -B -am -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false "${@:2}" > "$log" 2>&1
-  status=$?
-  sed -nE -e 's/^operate: /  /p' -e 's/^(console task:|console with|search:|test kit start:) /  &/p' "$log"
-  [ $status = 0 ] && grep -qE "Tests run: [1-9].*Skipped: 0.*\.$class" "$log"
+FIGURES=operate OPTIONS=()
+
+measure() { # as `tests`, and prints the figures of the console, the search and the test kit too
+  tests "$@"
+  local status=$?
+  sed -nE 's/^(console task:|console with|search:|test kit start:) /  &/p' "$LOG"
+  return $status
 }
-unit() { maven "$2" -pl "$1" test -Dtest="$2" "${@:3}"; }
-brokers() { maven "$1" -pl integration-tests verify -Dtest=NoUnitTests -Dit.test="$1" "${@:2}"; }
+brokers() { measure integration-tests "$@"; }
 quotas() { brokers "$@" -Dmillrace.quota-seconds="$DURATION"; }
-point() { # NUMBER TITLE
-  wanted "$1" && title "$1. $2"
-}
 
 if point 1 "The rate of each protocol under a limit of 2 MB/s, on three secured brokers"; then
   quotas QuotaRatesIT#clientsGetTheirLimit
@@ -76,21 +73,16 @@ if point 7 "Five tasks in the console, on a desktop and on a phone"; then
 fi
 if point 8 "The console with 10,000 topics"; then
   brokers ConsoleIT#measuresPagesWithManyTopics -Dmillrace.topics=10000 &&
-    awk '/^console with/ { pages++; if ($9 > 2000) slow++ } END { exit !pages || slow }' "$OUT/ConsoleIT#measuresPagesWithManyTopics.log"
+    awk '/^console with/ { pages++; if ($9 > 2000) slow++ } END { exit !pages || slow }' "$LOG"
   verdict $? "each page is usable within 2 s"
 fi
 if point 9 "A search for one key among 10 million records, beside a plain replay"; then
   # Tests otherwise run without the optimizing compiler.
-  unit broker-node/server SearchSpeedTest -Dmillrace.search-records=10000000 -Dtest.jvm.args='-Xmx768m -XX:MaxDirectMemorySize=2g -XX:+UseParallelGC'
+  measure broker-node/server SearchSpeedTest -Dmillrace.search-records=10000000 -Dtest.jvm.args='-Xmx768m -XX:MaxDirectMemorySize=2g -XX:+UseParallelGC'
   verdict $? "the key is found"
 fi
 if point 10 "The start of the test kit"; then
-  unit test-kit OtherProtocolsTest#startsAndServesBothProtocols
+  measure test-kit OtherProtocolsTest#startsAndServesBothProtocols
   verdict $? "it serves Kafka and AMQP clients"
 fi
-
-if [ "$FAILED" != 0 ]; then
-  trap - EXIT
-  echo "Logs: $OUT"
-fi
-exit "$FAILED"
+finish

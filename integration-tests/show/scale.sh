@@ -20,17 +20,12 @@ done
 [[ "$ONLY" =~ ^(,(([1-9]|1[0-3]),)+)?$ ]] || { echo "--only takes points from 1 to 13, such as 1,2." >&2; exit 2; }
 
 . integration-tests/show/common.sh
+. integration-tests/show/maven.sh
 
-# Fails also if no test of the class has run, or if one was skipped.
-maven() { # TESTS MAVEN-OPTION...
-  local class="${1%#*}" log="$OUT/$1.log" status
-  ./mvnw -B -am -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false -Dmillrace.scale=full "${@:2}" > "$log" 2>&1
-  status=$?
-  sed -n 's/^scale: /  /p' "$log"
-  [ $status = 0 ] && grep -qE "Tests run: [1-9].*Skipped: 0.*\.$class" "$log"
-}
-simulation() { maven "$1" -pl broker-node/metadata test -Dtest="$1" -Dtest.jvm.args=-Xmx2g; }
-brokers() { maven "$1" -pl integration-tests verify -Dtest=NoUnitTests -Dit.test="$1" "${@:2}"; }
+FIGURES=scale OPTIONS=(-Dmillrace.scale=full)
+
+simulation() { tests broker-node/metadata "$1" -Dtest.jvm.args=-Xmx2g; }
+brokers() { tests integration-tests "$@"; }
 with_release() {
   local released
   released="$(.ci/released deploy)" && brokers "$1" -Dmillrace.other-lib="$released/deploy/target/lib"
@@ -38,9 +33,6 @@ with_release() {
 with_kafka_tools() {
   local project="$PWD/integration-tests/outside/kafka"
   { [ -d "$project/lib" ] || ./mvnw -q -B -f "$project" dependency:copy-dependencies; } && brokers "$1" -Dmillrace.kafka-lib="$project/lib"
-}
-point() { # NUMBER TITLE
-  wanted "$1" && title "$1. $2"
 }
 
 if point 1 "A standalone broker of the last release grows to three and five, by docs/operate/scaling.md"; then
@@ -99,9 +91,4 @@ if point 13 "Latency while a partition moves at 10 MB/s of writes"; then
   brokers ReassignmentLatencyIT
   verdict $? "the median pause is below 1 s, and the p99 of other partitions at most doubles"
 fi
-
-if [ "$FAILED" != 0 ]; then
-  trap - EXIT
-  echo "Logs: $OUT"
-fi
-exit "$FAILED"
+finish

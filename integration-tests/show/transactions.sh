@@ -23,9 +23,11 @@ done
 [[ "$ONLY" =~ ^(,([1-9],)+)?$ ]] || { echo "--only takes points from 1 to 9, such as 1,2." >&2; exit 2; }
 
 . integration-tests/show/common.sh
+. integration-tests/show/maven.sh
 
 OUTSIDE=integration-tests/outside
 RELEASES=()
+FIGURES=transactions OPTIONS=()
 export MILLRACE_HEAP="${MILLRACE_HEAP:-512m}"
 
 scenario() { # NAME PROJECT...: the projects are those whose libraries it needs
@@ -34,16 +36,6 @@ scenario() { # NAME PROJECT...: the projects are those whose libraries it needs
     [ -d "$OUTSIDE/$project/lib" ] || ./mvnw -q -B -f "$OUTSIDE/$project" dependency:copy-dependencies || return 1
   done
   /usr/bin/python3 -Bu "$OUTSIDE/kafka/transactions.py" "$1" "$PORT" "$OUT/$1" "$MINUTES" "${RELEASES[@]}" 2>&1 | sed -u 's/^/  /'
-}
-
-tests() { # CLASS MAVEN-OPTION...
-  ./mvnw -B -pl integration-tests -am verify -Dtest=NoUnitTests -Dsurefire.failIfNoSpecifiedTests=false \
-    -Dit.test="$1" -Dfailsafe.failIfNoSpecifiedTests=false "${@:2}" > "$OUT/$1.log" 2>&1 &&
-    grep -E "Tests run: [1-9].*Skipped: 0.*\.$1" "$OUT/$1.log" | sed 's/^/  /'
-}
-
-point() { # NUMBER TITLE
-  wanted "$1" && title "$1. $2"
 }
 
 if point 1 "Four TransactionalMessageCopier of Kafka 4 and 3, with random aborts"; then
@@ -67,7 +59,7 @@ if point 5 "confluent-kafka and kafkajs, and a proxy that delays EndTxn"; then
   verdict $? "no lost record, no duplicate and no partial transaction"
 fi
 if point 6 "Millrace's own client, from a queue to two topics"; then
-  tests TransactionChaosIT -Dmillrace.minutes="$MINUTES" && sed -n 's/^transactions: /  /p' "$OUT/TransactionChaosIT.log"
+  tests integration-tests TransactionChaosIT -Dmillrace.minutes="$MINUTES"
   verdict $? "the ack and both records take effect together or not at all"
 fi
 if point 7 "The clients of 8d24c89 and c6585493, and an AMQP consumer"; then
@@ -76,7 +68,8 @@ if point 7 "The clients of 8d24c89 and c6585493, and an AMQP consumer"; then
   verdict $? "they read only committed records, and reach the end"
 fi
 if point 8 "An upgrade from the last release"; then
-  released="$(.ci/released deploy)" && tests UpgradeIT -Dmillrace.rate=5000 -Dmillrace.other-lib="$released/deploy/target/lib"
+  released="$(.ci/released deploy)" &&
+    tests integration-tests UpgradeIT -Dmillrace.rate=5000 -Dmillrace.other-lib="$released/deploy/target/lib"
   verdict $? "a rolling upgrade works under load, and so does a downgrade until the upgrade is finalized"
 fi
 if point 9 "One producer with 100 records per transaction, beside Apache Kafka"; then
@@ -84,9 +77,4 @@ if point 9 "One producer with 100 records per transaction, beside Apache Kafka";
     tr -d , < "$OUT/rates.md" | awk -F '|' '/transactions\/s/ { ok = $4 + 0 > 0 && $3 + 0 >= $4 + 0 } END { exit !ok }'
   verdict $? "at least Kafka's rate"
 fi
-
-if [ "$FAILED" != 0 ]; then
-  trap - EXIT
-  echo "Logs and data: $OUT"
-fi
-exit "$FAILED"
+finish
