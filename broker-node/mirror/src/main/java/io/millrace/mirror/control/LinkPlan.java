@@ -199,7 +199,7 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
     }
 
     /** Returns the epoch base for a topic that begins to mirror this one. */
-    public static int epochBase(SourceTopic topic) {
+    static int epochBase(SourceTopic topic) {
         return Math.min(MAX_SOURCE_EPOCH, epoch(topic)) + EPOCH_MARGIN;
     }
 
@@ -207,9 +207,8 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
         return details(topic).getHasRanges() ? Placement.RANGES : Placement.MODULO;
     }
 
-    /** @param minEpochBase that any new topic of this cluster needs */
-    static Shape initialShape(SourceTopic topic, SourceSettings settings, int minEpochBase) {
-        return new Shape(ranges(topic), copied(settings), Math.max(minEpochBase, epochBase(topic)));
+    static Shape initialShape(SourceTopic topic, SourceSettings settings) {
+        return new Shape(ranges(topic), copied(settings), epochBase(topic));
     }
 
     /**

@@ -6,6 +6,8 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.mirror.MirrorChanges.Shape;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.topic.Topics.MirrorRequest;
+import io.millrace.broker.metadata.topic.Topics.MirrorUpdate;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.MirrorCommand;
@@ -24,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,13 +40,12 @@ final class TopicSync {
     private final LinkPlan plan;
     private final Map<String, SourceSettings> settings;
     private final Map<String, String> problems = new HashMap<>();
-    private final List<Step> steps = new ArrayList<>();
-
-    /** The partitions of the cluster after the steps. */
-    private long partitions;
+    private final List<Step<MirrorRequest>> creations = new ArrayList<>();
+    private final List<Step<MirrorUpdate>> updates = new ArrayList<>();
+    private final List<Step<MirrorCommand>> stateChanges = new ArrayList<>();
 
     /** @param event for the log */
-    private record Step(String sourceName, MirrorCommand command, String event) {}
+    private record Step<T>(String sourceName, T change, String event) {}
 
     /** @param settings by the names of topics at the source. A topic is created only with its settings */
     TopicSync(LinkServices services, MirrorSource source, LinkPlan plan, Answers<String, SourceSettings> settings) {
@@ -51,7 +53,6 @@ final class TopicSync {
         this.source = source;
         this.plan = plan;
         this.settings = settings.values();
-        this.partitions = plan.image().topics().partitions();
         settings.problems().forEach((name, why) -> problems.put(name, "its settings cannot be read: " + why));
         problems.putAll(plan.source().problems());
     }
@@ -74,25 +75,20 @@ final class TopicSync {
                 services.states().of(mirrors);
         mirrors.forEach(topic ->
                 update(topic, Objects.requireNonNull(states.get(topic.id())).values()));
-        commit();
+        commit(stateChanges, services.metadata().topics()::changeMirrors);
+        commit(creations, services.topics()::createMirrors);
+        commit(updates, services.topics()::updateMirrors);
         return problems;
     }
 
     private void create(SourceTopic topic) {
         SourceSettings found = settings.get(topic.name());
-        if (found == null || !fits(topic, topic.partitions())) {
-            return;
+        if (found != null) {
+            MirrorRequest request = new MirrorRequest(
+                    plan.link(), plan.origin(topic), LinkPlan.placement(topic), LinkPlan.initialShape(topic, found));
+            creations.add(new Step<>(
+                    topic.name(), request, "created the mirror, with " + topic.partitions() + " partition(s)"));
         }
-        int minEpochBase = services.topics().epochBases().values().stream()
-                .max(Integer::compare)
-                .orElse(0);
-        MirrorCommand command = MirrorCommands.create(
-                services.topics().newId(),
-                plan.link().name(),
-                plan.origin(topic),
-                LinkPlan.placement(topic),
-                LinkPlan.initialShape(topic, found, minEpochBase));
-        steps.add(new Step(topic.name(), command, "created the mirror, with " + topic.partitions() + " partition(s)"));
     }
 
     private void failBack(List<SourceTopic> successors) {
@@ -121,7 +117,7 @@ final class TopicSync {
     }
 
     private void adopt(Topic topic, SourceTopic from, int epochBase, String failure, String event) {
-        steps.add(new Step(
+        stateChanges.add(new Step<>(
                 from.name(),
                 MirrorCommands.adopt(topic, plan.link().name(), plan.origin(from), epochBase, failure),
                 event));
@@ -133,7 +129,7 @@ final class TopicSync {
         if (failure != null
                 && !failure.equals(Objects.requireNonNull(topic.mirror()).reason())) {
             String event = failure.isEmpty() ? "continues the copy" : "stopped the copy: " + failure;
-            steps.add(new Step(name, MirrorCommands.fail(topic, failure), event));
+            stateChanges.add(new Step<>(name, MirrorCommands.fail(topic, failure), event));
             return;
         }
         SourceTopic from = plan.sourceOf(topic);
@@ -141,29 +137,16 @@ final class TopicSync {
             return;
         }
         Shape shape = LinkPlan.nextShape(topic, from, settings.get(name));
-        if (shape != null && fits(from, from.partitions() - topic.partitions().size())) {
-            steps.add(new Step(
-                    name,
-                    MirrorCommands.follow(topic, shape),
-                    "copied a change of its partitions, settings or epochs"));
+        if (shape != null) {
+            updates.add(new Step<>(
+                    name, new MirrorUpdate(topic, shape), "copied a change of its partitions, settings or epochs"));
         }
     }
 
-    private boolean fits(SourceTopic topic, int more) {
-        Fault fault = more <= 0 ? null : services.topics().tooMany("", topic.partitions(), more, partitions);
-        if (fault != null) {
-            problems.put(topic.name(), fault.message());
-            return false;
-        }
-        partitions += more;
-        return true;
-    }
-
-    private void commit() {
-        List<ItemResult<MirrorCommand>> results =
-                services.metadata().topics().changeMirrors(Lists.transform(steps, Step::command));
+    private <T> void commit(List<Step<T>> steps, Function<List<T>, List<ItemResult<MirrorCommand>>> change) {
+        List<ItemResult<MirrorCommand>> results = change.apply(Lists.transform(steps, Step::change));
         for (int i = 0; i < steps.size(); i++) {
-            Step step = steps.get(i);
+            Step<T> step = steps.get(i);
             Fault fault = results.get(i).fault();
             if (fault == null) {
                 LOG.info(

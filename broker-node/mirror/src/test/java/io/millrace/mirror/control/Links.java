@@ -56,7 +56,7 @@ final class Links {
         Mirror.Origin origin = new Mirror.Origin("a", source.id(), source.name());
         return after(
                 linked,
-                MirrorCommands.create(ID, "old", origin, Placement.MODULO, LinkPlan.initialShape(source, WEEK, 0)));
+                MirrorCommands.create(ID, "old", origin, Placement.MODULO, LinkPlan.initialShape(source, WEEK)));
     }
 
     /** Returns the image after the command, and after the shards have applied it. */

@@ -16,6 +16,9 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.image.TopicSetting;
+import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.link.Mirror;
+import io.millrace.broker.metadata.mirror.MirrorChanges.Shape;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.TopicEntries.Alteration;
@@ -31,6 +34,7 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.MirrorCommand;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -40,7 +44,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -112,6 +115,12 @@ public record Topics(
         }
     }
 
+    /** A link's request for a mirror of a topic of its source. */
+    public record MirrorRequest(LinkEntry link, Mirror.Origin origin, Placement placement, Shape shape) {}
+
+    /** A link's request to give a mirror the partitions, settings and epochs of its source. */
+    public record MirrorUpdate(Topic topic, Shape shape) {}
+
     /** A client's request to delete a topic; {@code id}: not null if only the topic with this id may be deleted. */
     public record Deletion(String name, @Nullable UUID id) {}
 
@@ -153,13 +162,13 @@ public record Topics(
 
     private List<ItemResult<Topic>> createAllowed(
             Caller caller, List<Request> requests, boolean validateOnly, long deadlineNanos) {
-        AtomicLong planned = new AtomicLong(metadata.image().topics().partitions());
+        PartitionLimits planned = partitionLimits();
         Map<Integer, Integer> epochBases = epochBases();
         List<ItemResult<NewTopic>> checked = ItemResult.each(requests, request -> {
-            NewTopic wanted = checked(caller, request, planned.get()).withEpochBases(epochBases);
+            NewTopic wanted = checked(caller, request, planned).withEpochBases(epochBases);
             // A topic that exists does not count against the limit of the later ones.
             if (metadata.image().topic(caller.qualify(request.name())) == null) {
-                planned.addAndGet(wanted.partitions());
+                planned.add(wanted.partitions());
             }
             return wanted;
         });
@@ -176,6 +185,42 @@ public record Topics(
                                 then(metadata.topics().create(some), wanted -> current(wanted.id(), wanted.name())),
                                 begun -> reconciler.await(begun, deadlineNanos)),
                         topic -> logged("Created", live(topic))));
+    }
+
+    /** Begins to create mirrors. Does not wait for their partitions. */
+    public List<ItemResult<MirrorCommand>> createMirrors(List<MirrorRequest> requests) {
+        PartitionLimits planned = partitionLimits();
+        int minEpochBase = epochBases().values().stream().max(Integer::compare).orElse(0);
+        return changeMirrors(requests, request -> {
+            Shape wanted = request.shape();
+            int count = wanted.ranges().size();
+            planned.check(request.link().resource(), count, count);
+            planned.add(count);
+            Shape shape = new Shape(wanted.ranges(), wanted.config(), Math.max(minEpochBase, wanted.epochBase()));
+            return MirrorCommands.create(newId(), request.link().name(), request.origin(), request.placement(), shape);
+        });
+    }
+
+    /** Begins to change mirrors. Does not wait for their shards. */
+    public List<ItemResult<MirrorCommand>> updateMirrors(List<MirrorUpdate> updates) {
+        PartitionLimits planned = partitionLimits();
+        return changeMirrors(updates, update -> {
+            int count = update.shape().ranges().size();
+            int more = count - update.topic().partitions().size();
+            if (more > 0) {
+                planned.check(update.topic().resource(), count, more);
+                planned.add(more);
+            }
+            return MirrorCommands.follow(update.topic(), update.shape());
+        });
+    }
+
+    private <A> List<ItemResult<MirrorCommand>> changeMirrors(List<A> items, Function<A, MirrorCommand> checked) {
+        return ItemResult.together(ItemResult.each(items, checked), metadata.topics()::changeMirrors);
+    }
+
+    private PartitionLimits partitionLimits() {
+        return new PartitionLimits(limits, metadata.image().topics().partitions());
     }
 
     /** Returns a topic whose partitions were created, unless it was deleted meanwhile. */
@@ -195,17 +240,16 @@ public record Topics(
     }
 
     /** Returns the epoch bases of new partitions, by shard; missing: 0. */
-    public Map<Integer, Integer> epochBases() {
+    private Map<Integer, Integer> epochBases() {
         return EpochBases.of(metadata.image(), shard -> partitions.leader(shard).term());
     }
 
     /** Checks a request, and returns the topic to be created. */
     public NewTopic checked(Caller caller, Request request) {
-        return checked(caller, request, metadata.image().topics().partitions());
+        return checked(caller, request, partitionLimits());
     }
 
-    /** @param existing the number of partitions of the cluster */
-    private NewTopic checked(Caller caller, Request request, long existing) {
+    private NewTopic checked(Caller caller, Request request, PartitionLimits planned) {
         String resource = Topic.resource(request.name());
         throwIf(TopicName.fault(request.name()));
         Topic beside = request.beside().isEmpty() ? null : partitions.topic(caller, request.beside());
@@ -213,7 +257,7 @@ public record Topics(
                 ? limits.defaultPartitions()
                 : beside.partitions().size();
         int count = request.partitions() == 0 ? usual : request.partitions();
-        throwIf(tooMany(resource, count, count, existing));
+        planned.check(resource, count, count);
         return new NewTopic(
                 newId(),
                 caller.namespace(),
@@ -251,32 +295,7 @@ public record Topics(
         return config;
     }
 
-    /**
-     * Returns a fault if a topic may not have {@code count} partitions, or the cluster not {@code more} than the
-     * {@code existing} ones.
-     */
-    public @Nullable Fault tooMany(String resource, int count, int more, long existing) {
-        if (count < 1 || count > limits.maxPartitions()) {
-            return Fault.of(
-                    ErrorCode.INVALID_REQUEST,
-                    resource,
-                    "Invalid partition count " + count + ": a topic must have 1 to " + limits.maxPartitions()
-                            + " partitions (limits.max-partitions-per-topic).",
-                    new Fault.LimitHit("limits.max-partitions-per-topic", limits.maxPartitions(), count));
-        }
-        long all = existing + more;
-        return all <= limits.allPartitions()
-                ? null
-                : Fault.of(
-                        ErrorCode.INVALID_REQUEST,
-                        resource,
-                        "Cannot create " + more + " partition(s): the cluster would have " + all
-                                + ", but limits.partitions allows " + limits.allPartitions()
-                                + ". Delete topics that are no longer used, or raise the limit on all brokers.",
-                        new Fault.LimitHit("limits.partitions", limits.allPartitions(), all));
-    }
-
-    public UUID newId() {
+    private UUID newId() {
         UUID id;
         do {
             id = new UUID(random.nextLong(), random.nextLong());
@@ -465,14 +484,14 @@ public record Topics(
 
     private List<ItemResult<Topic>> addAllowed(
             Caller caller, List<Increase> increases, boolean validateOnly, long deadlineNanos) {
-        AtomicLong planned = new AtomicLong(metadata.image().topics().partitions());
+        PartitionLimits planned = partitionLimits();
         Map<Integer, Integer> epochBases = epochBases();
         List<ItemResult<Growth>> checked = ItemResult.each(increases, increase -> {
             Topic topic = partitions.topic(caller, increase.name());
             Formats.require(Formats.SECOND, metadata.image(), "Adding partitions");
             int more = increase.count() - topic.partitions().size();
-            throwIf(tooMany(topic.resource(), increase.count(), more, planned.get()));
-            planned.addAndGet(Math.max(0, more));
+            planned.check(topic.resource(), increase.count(), more);
+            planned.add(more);
             return new Growth(topic, increase.count(), epochBases);
         });
         if (validateOnly) {
