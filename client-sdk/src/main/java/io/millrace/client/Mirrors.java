@@ -98,7 +98,14 @@ public final class Mirrors {
     }
 
     private LinkDescription describe(DescribeLinkRequest.Builder request) {
-        return MirrorWire.description(brokers.call(MirrorCalls.DESCRIBE, request.build()));
+        var page = brokers.call(MirrorCalls.DESCRIBE, request.build());
+        var all = page.toBuilder();
+        while (page.getHasMore()) {
+            request.setAfter(page.getTopics(page.getTopicsCount() - 1).getName());
+            page = brokers.call(MirrorCalls.DESCRIBE, request.build());
+            all.addAllTopics(page.getTopicsList());
+        }
+        return MirrorWire.description(all.build());
     }
 
     /**

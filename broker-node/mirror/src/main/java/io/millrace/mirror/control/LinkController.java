@@ -112,12 +112,12 @@ public final class LinkController implements AutoCloseable {
 
     private LinkDescription describe(DescribeLinkRequest request) {
         LinkWorker worker = worker(request.getName());
-        worker.awaitFirstRound(FIRST_ROUND_PATIENCE);
+        if (request.getAfter().isEmpty()) {
+            worker.awaitFirstRound(FIRST_ROUND_PATIENCE);
+        }
         ClusterImage image = services.image();
-        List<Topic> topics = MirrorChanges.topicsOf(image, request.getName()).stream()
-                .filter(topic -> request.getTopic().isEmpty() || topic.name().equals(request.getTopic()))
-                .toList();
-        return report(worker, topics).describe(image, request);
+        LinkPage page = LinkPage.of(worker.link(), image, worker.view().source(), request);
+        return report(worker, page.created()).describe(image, page, request.getWithPartitions());
     }
 
     private LinkReport report(LinkWorker worker, List<Topic> topics) {

@@ -7,7 +7,6 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.link.Mirror;
-import io.millrace.broker.metadata.mirror.MirrorChanges;
 import io.millrace.broker.name.TopicName;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -18,7 +17,6 @@ import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourceSettings;
 import io.millrace.mirror.source.SourceTopic;
-import io.millrace.v1.DescribeLinkRequest;
 import io.millrace.v1.LinkDescription;
 import io.millrace.v1.LinkInfo;
 import io.millrace.v1.MirrorPartition;
@@ -26,10 +24,10 @@ import io.millrace.v1.MirrorTopic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -44,6 +42,9 @@ public record LinkReport(
         LinkEntry link, LinkView view, Map<UUID, SortedMap<Integer, MirrorPartitionState>> states, long nowMillis) {
     /** Maximum number of partitions that the problem of a topic names. */
     private static final int MAX_NAMED_PARTITIONS = 3;
+
+    /** Maximum number of partitions whose problem one description explains, so that it fits into a response. */
+    static final int MAX_EXPLAINED_PARTITIONS = 1_000;
 
     /** A request to a frozen source takes longer to fail. Three rounds of the controller fit into this time. */
     private static final Duration SILENCE = Duration.ofSeconds(15);
@@ -66,36 +67,34 @@ public record LinkReport(
         LinkPlan plan = new LinkPlan(link, image, source.cluster());
         Answers<String, SourceSettings> settings = source.settings(Lists.transform(plan.pending(), SourceTopic::name));
         LinkView view = LinkView.initial(0).withTopics(plan.source(), settings.problems(), settings.values());
-        return new LinkReport(link, view, Map.of(), 0).describe(image, DescribeLinkRequest.getDefaultInstance());
+        return new LinkReport(link, view, Map.of(), 0)
+                .describe(image, new LinkPage(List.of(), plan.pending(), false), false);
     }
 
-    LinkDescription describe(ClusterImage image, DescribeLinkRequest request) {
-        SortedMap<String, MirrorTopic> topics = new TreeMap<>();
-        SourceCluster source = view.source();
-        if (source != null) {
-            LinkPlan plan = new LinkPlan(link, image, source);
-            plan.pending().stream()
-                    .map(topic -> pending(plan, topic))
-                    .forEach(topic -> topics.put(topic.getName(), topic));
+    LinkDescription describe(ClusterImage image, LinkPage page, boolean withPartitions) {
+        List<MirrorTopic> topics = new ArrayList<>();
+        for (SourceTopic topic : page.pending()) {
+            topics.add(pending(new LinkPlan(link, image, Objects.requireNonNull(view.source())), topic));
         }
-        for (Topic topic : MirrorChanges.topicsOf(image, link.name())) {
-            MirrorTopic whole = topic(topic);
-            topics.put(
-                    topic.name(),
-                    request.getWithPartitions()
-                            ? whole
-                            : whole.toBuilder().clearPartitions().build());
-        }
-        if (!request.getTopic().isEmpty()) {
-            topics.keySet().retainAll(Set.of(request.getTopic()));
-            if (topics.isEmpty()) {
-                throw unknownTopic(link, request.getTopic());
+        int explained = 0;
+        for (Topic topic : page.created()) {
+            MirrorTopic.Builder described = topic(topic).toBuilder();
+            if (!withPartitions) {
+                described.clearPartitions();
             }
+            for (MirrorPartition.Builder partition : described.getPartitionsBuilderList()) {
+                if (!partition.getProblem().isEmpty() && ++explained > MAX_EXPLAINED_PARTITIONS) {
+                    partition.setProblem("has a problem too");
+                }
+            }
+            topics.add(described.build());
         }
+        topics.sort(Comparator.comparing(MirrorTopic::getName));
         return LinkDescription.newBuilder()
                 .setLink(info(link))
                 .setProblem(view.problem())
-                .addAllTopics(topics.values())
+                .addAllTopics(topics)
+                .setHasMore(page.hasMore())
                 .build();
     }
 

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the state of mirrored partitions from their leaders, on any broker. Thread safe; blocks. */
 public final class PartitionStates {
-    /** A shard without a leader must not delay the topics of the others for long. */
+    /** For each call. A shard without a leader must not delay the topics of the others for long. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private static final int PARTITIONS_PER_CALL = 500;
@@ -77,7 +77,8 @@ public final class PartitionStates {
     }
 
     private List<MirrorPartitionState> read(
-            int shard, List<MirrorStatesRequest.Partition> partitions, long deadlineNanos) {
+            int shard, List<MirrorStatesRequest.Partition> partitions, long firstDeadlineNanos) {
+        long deadlineNanos = firstDeadlineNanos;
         LeaderClient leaders = router.leaders();
         List<MirrorPartitionState> states = new ArrayList<>();
         for (List<MirrorStatesRequest.Partition> some : Lists.partition(partitions, PARTITIONS_PER_CALL)) {
@@ -88,6 +89,7 @@ public final class PartitionStates {
             states.addAll(leaders.call(
                             shard, leaders.failover(deadlineNanos), PeerServiceGrpc.getMirrorStatesMethod(), request)
                     .getPartitionsList());
+            deadlineNanos = router.nanos().getAsLong() + TIMEOUT.toNanos();
         }
         return states;
     }

@@ -40,10 +40,21 @@ export function writeModeBadge(topic) {
   return when(topic.readOnly, () => badge('read-only'));
 }
 
+/** @type {(name: string, options: Options) => Promise<Api.LinkDescription>} */
+async function describeLink(name, options) {
+  const topics = [];
+  for (let after = ''; ;) {
+    const page = await call('Mirror.DescribeLink', { name, after }, options);
+    topics.push(...page.topics);
+    if (!page.hasMore) return { ...page, topics };
+    after = required(page.topics.at(-1)).name;
+  }
+}
+
 /** @param {Options} options */
 async function describeAll(options) {
   const { links } = await call('Mirror.ListLinks', {}, options);
-  return Promise.all(links.map(({ name }) => call('Mirror.DescribeLink', { name }, options)));
+  return Promise.all(links.map(({ name }) => describeLink(name, options)));
 }
 
 /**
@@ -178,7 +189,7 @@ const linkProperties = (info) =>
 
 /** @type {Page} */
 export function mirrorPage(name, signal) {
-  const described = poll(signal, 3, (options) => call('Mirror.DescribeLink', { name }, options));
+  const described = poll(signal, 3, (options) => describeLink(name, options));
   const metrics = poll(signal, 15, (options) => readMetrics({ figures: CHARTS.map(([, figure]) => figure), of: [name] }, options));
   return () => html`
     ${heading(name, { parent: 'Mirrors', actions: when(described.value, linkButtons) })}
