@@ -48,7 +48,8 @@ final class MirrorWire {
                 wire.getPromotedList().stream().map(MirrorWire::topic).toList(),
                 wire.getBlockersList().stream()
                         .map(one -> new Mirrors.Blocker(one.getTopic(), one.getReason()))
-                        .toList());
+                        .toList(),
+                List.copyOf(wire.getWarningsList()));
     }
 
     static TopicDescription.Mirror mirror(TopicMirror wire) {

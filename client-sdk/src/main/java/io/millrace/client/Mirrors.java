@@ -42,8 +42,9 @@ public final class Mirrors {
      *
      * @param promoted the requested topics that are writable now, with their partitions
      * @param blockers why the others are not
+     * @param warnings of {@link #failOverAll}: the source's matching topics that are not mirrored, as far as they are known
      */
-    public record Promotion(List<MirrorTopic> promoted, List<Blocker> blockers) {
+    public record Promotion(List<MirrorTopic> promoted, List<Blocker> blockers, List<String> warnings) {
         /** Whether all requested topics are writable. */
         public boolean isComplete() {
             return blockers.isEmpty();
@@ -167,7 +168,7 @@ public final class Mirrors {
         return MirrorWire.promotion(awaited(MirrorCalls.FAIL_OVER, some(link, topics)));
     }
 
-    /** As {@link #failOver}, for all topics that the link has created. */
+    /** As {@link #failOver}, for all topics that the link has created. {@link Promotion#warnings} names the others. */
     public Promotion failOverAll(String link) {
         return MirrorWire.promotion(awaited(MirrorCalls.FAIL_OVER, all(link)));
     }

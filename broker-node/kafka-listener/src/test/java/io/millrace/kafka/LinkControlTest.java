@@ -27,6 +27,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -162,6 +164,37 @@ class LinkControlTest {
             mirrors.resume("old");
             send(west, 2);
             awaitLogEnd(mirrors, 5);
+        }
+    }
+
+    @Test
+    void topicsBeyondTheLimitAreDescribedInPagesAndNamedByAFailover() throws Exception {
+        try (Admin admin = Admin.create(source.clientConfig())) {
+            admin.createTopics(IntStream.range(1_000, 2_010)
+                            .mapToObj(i -> new org.apache.kafka.clients.admin.NewTopic("t" + i, 1, (short) 1))
+                            .toList())
+                    .all()
+                    .get();
+        }
+        try (TestBroker target = TestBroker.start(
+                        directory.resolve("east"), SHARDS, "mirror.sources=" + sources, "limits.partitions=3");
+                MillraceClient east = connect(target)) {
+            Mirrors mirrors = east.admin().mirrors();
+            mirrors.create(LINK);
+            awaitLogEnd(mirrors, 3);
+            west.admin().addPartitions("orders", 3);
+            soon().untilAsserted(() ->
+                    assertThat(mirrors.describe("old", "orders").problem()).contains("limits.partitions allows 3"));
+
+            List<MirrorTopic> topics = mirrors.describe("old").topics();
+            assertThat(topics).map(MirrorTopic::name).hasSize(1_011).isSorted().doesNotHaveDuplicates();
+            assertThat(topics.get(1_010).problem()).contains("limits.partitions allows 3");
+
+            Mirrors.Promotion failover = mirrors.failOverAll("old");
+            assertThat(failover.warnings())
+                    .hasSize(101)
+                    .anyMatch(one -> one.startsWith("topic t1001 of the source is not mirrored"))
+                    .anyMatch(one -> one.startsWith("909 more"));
         }
     }
 

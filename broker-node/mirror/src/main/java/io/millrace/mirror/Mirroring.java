@@ -1,9 +1,10 @@
 package io.millrace.mirror;
 
+import static io.millrace.broker.metadata.image.ShardEntry.METADATA_SHARD;
+
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.Formats;
-import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.mirror.MirrorChanges;
@@ -15,6 +16,8 @@ import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
 import io.millrace.common.Faults;
 import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
+import io.millrace.internal.v1.FailoverWarningsRequest;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.mirror.control.LinkReport;
 import io.millrace.mirror.control.LinkServices;
@@ -86,11 +89,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
     public LinkDescription describe(DescribeLinkRequest request) {
         var unused = services.link(request.getName());
         return leaders()
-                .call(
-                        ShardEntry.METADATA_SHARD,
-                        policy(DESCRIBE_TIMEOUT),
-                        PeerServiceGrpc.getDescribeLinkMethod(),
-                        request);
+                .call(METADATA_SHARD, policy(DESCRIBE_TIMEOUT), PeerServiceGrpc.getDescribeLinkMethod(), request);
     }
 
     /** Changes the fields that the request sets. */
@@ -133,16 +132,32 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
     public PromoteTopicsResponse promote(PromoteTopicsRequest request) {
         var unused = services.link(request.getLink());
         return leaders()
-                .call(
-                        ShardEntry.METADATA_SHARD,
-                        policy(PROMOTE_TIMEOUT),
-                        PeerServiceGrpc.getPromoteTopicsMethod(),
-                        request);
+                .call(METADATA_SHARD, policy(PROMOTE_TIMEOUT), PeerServiceGrpc.getPromoteTopicsMethod(), request);
     }
 
     /** Makes topics writable without contacting the source. */
     public PromoteTopicsResponse failOver(PromoteTopicsRequest request) {
-        return new Promotion(services, services.link(request.getLink()), request).failOver();
+        PromoteTopicsResponse result = new Promotion(services, services.link(request.getLink()), request).failOver();
+        return request.getAll()
+                ? result.toBuilder().addAllWarnings(warnings(request.getLink())).build()
+                : result;
+    }
+
+    /** Only the link's controller knows the source's topics. A failover is complete without it. */
+    private List<String> warnings(String link) {
+        FailoverWarningsRequest request =
+                FailoverWarningsRequest.newBuilder().setLink(link).build();
+        try {
+            return leaders()
+                    .call(
+                            METADATA_SHARD,
+                            policy(DESCRIBE_TIMEOUT),
+                            PeerServiceGrpc.getFailoverWarningsMethod(),
+                            request)
+                    .getWarningsList();
+        } catch (FaultException e) {
+            return List.of(LinkReport.unlistedWarning(e.fault().message()));
+        }
     }
 
     /** Compares a part of a partition with its source, at the partition's leader. */

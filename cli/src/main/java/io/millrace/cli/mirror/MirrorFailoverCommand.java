@@ -2,7 +2,6 @@ package io.millrace.cli.mirror;
 
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.MillraceException;
 import io.millrace.client.Mirrors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -40,19 +39,10 @@ final class MirrorFailoverCommand extends PromotionCommand {
             return report(result, "run the command again");
         } finally {
             if (isForAll) {
-                warnOfMissingTopics(mirrors);
+                MirrorReport.warnings(result).forEach(this::printError);
+                printError(
+                        "note: --all covers only the topics that the link has created; check that your clients need no others");
             }
         }
-    }
-
-    /** Only the link's controller knows the source's topics. The failover neither waits for it nor fails with it. */
-    private void warnOfMissingTopics(Mirrors mirrors) {
-        try {
-            MirrorReport.notMirrored(mirrors.describe(link).topics()).forEach(this::printError);
-        } catch (MillraceException e) {
-            printError("warning: the topics that are not mirrored cannot be listed: " + e.getMessage());
-        }
-        printError(
-                "note: --all covers only the topics that the link has created; check that your clients need no others");
     }
 }

@@ -126,13 +126,9 @@ final class MirrorReport {
                 .toList();
     }
 
-    /** Returns a warning for each matching topic of the source that a failover has left out. */
-    static List<String> notMirrored(List<MirrorTopic> topics) {
-        return topics.stream()
-                .filter(one -> one.state() == MirrorTopic.State.PENDING)
-                .map(one -> Legible.text("warning: topic " + one.sourceName()
-                        + " of the source is not mirrored, so its records are missing here"
-                        + (one.problem().isEmpty() ? "" : ": " + one.problem())))
+    static List<String> warnings(Mirrors.Promotion promotion) {
+        return promotion.warnings().stream()
+                .map(one -> Legible.text("warning: " + one))
                 .toList();
     }
 

@@ -40,8 +40,8 @@ class MirrorReportTest {
 
     @Test
     void escapesControlCharactersOfTheSource() {
-        Mirrors.Promotion refused =
-                new Mirrors.Promotion(List.of(), List.of(new Mirrors.Blocker("orders", "group \033[2Ja has members")));
+        Mirrors.Promotion refused = new Mirrors.Promotion(
+                List.of(), List.of(new Mirrors.Blocker("orders", "group \033[2Ja has members")), List.of());
         assertThat(MirrorReport.blockers(refused))
                 .singleElement()
                 .asString()
@@ -51,10 +51,11 @@ class MirrorReportTest {
 
     @Test
     void namesTheTopicsThatAFailoverHasLeftOut() {
-        MirrorTopic taken = new MirrorTopic(
-                "west.bills", "bills", MirrorTopic.State.PENDING, 1, NONE, NONE, 0, "it exists", List.of(), List.of());
-        assertThat(MirrorReport.notMirrored(List.of(topic(MirrorTopic.State.PROMOTED), taken)))
-                .containsExactly(
-                        "warning: topic bills of the source is not mirrored, so its records are missing here: it exists");
+        Mirrors.Promotion failover = new Mirrors.Promotion(List.of(), List.of(), List.of("topic \033[2Jb is missing"));
+        assertThat(MirrorReport.warnings(failover))
+                .singleElement()
+                .asString()
+                .doesNotContain("\033")
+                .startsWith("warning: topic ");
     }
 }

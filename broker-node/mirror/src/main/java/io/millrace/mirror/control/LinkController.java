@@ -10,6 +10,8 @@ import io.millrace.broker.metadata.mirror.MirrorChanges;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.internal.v1.FailoverWarningsRequest;
+import io.millrace.internal.v1.FailoverWarningsResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.v1.DescribeLinkRequest;
 import io.millrace.v1.LinkDescription;
@@ -69,6 +71,7 @@ public final class LinkController implements AutoCloseable {
         PeerHandlers handlers = services.commands().leaders().handlers();
         handlers.register(PeerServiceGrpc.getDescribeLinkMethod(), (request, deadline) -> describe(request));
         handlers.register(PeerServiceGrpc.getPromoteTopicsMethod(), (request, deadline) -> promote(request));
+        handlers.register(PeerServiceGrpc.getFailoverWarningsMethod(), (request, deadline) -> warnings(request));
     }
 
     /** @param timers has two threads, since the metrics may wait for shards */
@@ -118,6 +121,14 @@ public final class LinkController implements AutoCloseable {
         ClusterImage image = services.image();
         LinkPage page = LinkPage.of(worker.link(), image, worker.view().source(), request);
         return report(worker, page.created()).describe(image, page, request.getWithPartitions());
+    }
+
+    private FailoverWarningsResponse warnings(FailoverWarningsRequest request) {
+        LinkWorker worker = worker(request.getLink());
+        worker.awaitFirstRound(FIRST_ROUND_PATIENCE);
+        return FailoverWarningsResponse.newBuilder()
+                .addAllWarnings(report(worker, List.of()).failoverWarnings(services.image()))
+                .build();
     }
 
     private LinkReport report(LinkWorker worker, List<Topic> topics) {

@@ -1,6 +1,7 @@
 package io.millrace.mirror.control;
 
 import com.google.common.base.Ascii;
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Multimaps;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -45,6 +46,8 @@ public record LinkReport(
 
     /** Maximum number of partitions whose problem one description explains, so that it fits into a response. */
     static final int MAX_EXPLAINED_PARTITIONS = 1_000;
+
+    private static final int MAX_WARNINGS = 100;
 
     /** A request to a frozen source takes longer to fail. Three rounds of the controller fit into this time. */
     private static final Duration SILENCE = Duration.ofSeconds(15);
@@ -96,6 +99,31 @@ public record LinkReport(
                 .addAllTopics(topics)
                 .setHasMore(page.hasMore())
                 .build();
+    }
+
+    /** Names the source's matching topics that a failover of all topics leaves out. */
+    List<String> failoverWarnings(ClusterImage image) {
+        SourceCluster source = view.source();
+        if (source == null) {
+            return List.of(unlistedWarning(
+                    "the source has not responded since the link was changed or the metadata got a new leader"));
+        }
+        Map<String, String> uncopied = new TreeMap<>(new LinkPlan(link, image, source).uncopied());
+        List<String> warnings = new ArrayList<>();
+        Iterables.limit(uncopied.entrySet(), MAX_WARNINGS)
+                .forEach(topic -> warnings.add("topic " + topic.getKey()
+                        + " of the source is not mirrored, so its records are missing here: "
+                        + view.problems().getOrDefault(topic.getKey(), topic.getValue())));
+        if (uncopied.size() > MAX_WARNINGS) {
+            warnings.add((uncopied.size() - MAX_WARNINGS) + " more topic(s) are not mirrored. See: millrace mirror"
+                    + " describe " + link.name());
+        }
+        return warnings;
+    }
+
+    /** Returns the warning of a failover that does not know the source's topics. */
+    public static String unlistedWarning(String reason) {
+        return "the topics that are not mirrored cannot be listed: " + reason;
     }
 
     static FaultException unknownTopic(LinkEntry link, String name) {

@@ -41,6 +41,20 @@ final class LinkReportTest {
     }
 
     @Test
+    void aFailoverWarnsOfTopicsThatAreNotMirroredOrNotKnown() {
+        assertThat(report(Links.state(1)).failoverWarnings(image))
+                .singleElement()
+                .asString()
+                .contains("cannot be listed", "has not responded");
+
+        SourceCluster source = Links.cluster(Links.ORDERS, Links.source("bills", null, 1, 0, null));
+        LinkView seen = view.withTopics(source, Map.of("bills", "too many partitions"), Map.of());
+        assertThat(new LinkReport(Links.LINK, seen, Map.of(), 0).failoverWarnings(image))
+                .containsExactly(
+                        "topic bills of the source is not mirrored, so its records are missing here: too many partitions");
+    }
+
+    @Test
     void aPartitionWithoutALeaderMakesTheLagUnknown() {
         MirrorTopic topic = new LinkReport(Links.LINK, view, Map.of(), 5_000).topic(Links.topic(image));
 

@@ -2,7 +2,7 @@
 import { call } from '../api/client.js';
 import { command } from '../api/command.js';
 import { findingList } from '../components/findings.js';
-import { count, plural, some, time } from '../format.js';
+import { capitalized, count, plural, some, time } from '../format.js';
 
 /** @import { Finding } from '../components/findings.js' */
 
@@ -75,7 +75,7 @@ function missingOffsets({ partition, promotionOffset, sourceEnd, sourceSeenMilli
 }
 
 /** @param {Api.PromoteTopicsResponse} response */
-function outcome({ promoted, blockers }) {
+function outcome({ promoted, blockers, warnings }) {
   /** @type {Finding[]} */
   const blocked = blockers.map(({ topic, reason }) => ({ tone: 'bad', text: `${topic} is not promoted.`, advice: reason }));
   /** @type {Finding[]} */
@@ -83,7 +83,9 @@ function outcome({ promoted, blockers }) {
     const missing = partitions.flatMap(missingOffsets);
     return { tone: missing.length ? 'warn' : 'good', text: `${name} is writable.`, advice: missing.join(' ') };
   });
-  return findingList([...blocked, ...writable]);
+  /** @type {Finding[]} */
+  const omitted = warnings.map((warning) => ({ tone: 'warn', text: capitalized(warning) }));
+  return findingList([...blocked, ...omitted, ...writable]);
 }
 
 /**
