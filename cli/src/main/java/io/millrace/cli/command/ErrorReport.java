@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,8 +73,8 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             case OFFSET_OUT_OF_RANGE ->
                 "Show the available offsets with 'millrace topic describe TOPIC', or use --from start to"
                         + " read from the earliest one.";
-            case SHARD_UNAVAILABLE, DEADLINE_EXCEEDED, NOT_LEADER, STOPPING ->
-                isOfObjectStore(failure) ? "" : unreached(text(failure), bootstrap);
+            case SHARD_UNAVAILABLE -> isOfConnection(failure) ? unreached(text(failure), bootstrap) : "";
+            case DEADLINE_EXCEEDED, NOT_LEADER, STOPPING -> unreached(text(failure), bootstrap);
             case UNAUTHENTICATED ->
                 text(failure).contains("accepts only TLS")
                         ? "Use --ca to specify the CA certificate (ca.pem). On the broker's host, the owner of the"
@@ -92,10 +91,9 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
         return new ErrorReport(exitCode(failure), text(failure), hint);
     }
 
-    /** A broker has reported the failure, so it is reachable. */
-    private static boolean isOfObjectStore(MillraceException failure) {
-        return List.of("backup", "object-store").contains(failure.resource())
-                || text(failure).contains("object store");
+    /** Any other unavailable resource, such as a shard or the object store, was reported by a running broker. */
+    private static boolean isOfConnection(MillraceException failure) {
+        return failure.resource().startsWith("broker/");
     }
 
     private static String unreached(String message, String bootstrap) {
