@@ -41,7 +41,7 @@ public final class FakeTerminal {
     }
 
     /** With a clock of its own. */
-    Terminal at(LongSupplier clock) {
+    public Terminal at(LongSupplier clock) {
         Terminal plain = plain();
         return new Terminal(
                 plain.in(), plain.rawOut(), plain.out(), plain.err(), false, false, false, Map.of(), clock, null);

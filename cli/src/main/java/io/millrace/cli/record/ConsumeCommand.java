@@ -8,6 +8,7 @@ import io.millrace.cli.command.Words;
 import io.millrace.cli.command.ZoneOption;
 import io.millrace.cli.output.RecordFormat;
 import io.millrace.cli.source.ConsumerSource;
+import io.millrace.cli.source.WatchedSource;
 import io.millrace.client.ClaimedPosition;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerConfig;
@@ -175,9 +176,10 @@ public final class ConsumeCommand extends ClientCommand {
             Map<TopicPartition, Long> positions = begin(client, consumer, chosen);
             Map<TopicPartition, Long> ends = follow ? Map.of() : ends(client, chosen);
             refuseOffsetBeyond(ends);
+            ConsumerSource source = new ConsumerSource(consumer, group != null);
             ConsumeRun run = new ConsumeRun(
                     terminal,
-                    new ConsumerSource(consumer, group != null),
+                    follow ? WatchedSource.of(source, chosen, terminal) : source,
                     terminal.outIsTerminal() ? RecordFormat.legible(recordFormat()) : recordFormat(),
                     new ConsumeRun.Limits(max == null ? Long.MAX_VALUE : max, follow, ends),
                     positions);

@@ -9,6 +9,7 @@ import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.TailFormat;
 import io.millrace.cli.source.ConsumerSource;
 import io.millrace.cli.source.SiftedSource;
+import io.millrace.cli.source.WatchedSource;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Header;
@@ -110,7 +111,9 @@ public final class TailCommand extends ClientCommand {
                     .forEach((partition, place) -> consumer.seek(partition, place.offset()));
             ConsumeRun run = new ConsumeRun(
                     terminal,
-                    new SiftedSource(new ConsumerSource(consumer, false), this::isWanted),
+                    new SiftedSource(
+                            WatchedSource.of(new ConsumerSource(consumer, false), partitions, terminal),
+                            this::isWanted),
                     new TailFormat(terminal.outStyle(), pattern),
                     new ConsumeRun.Limits(max == null ? Long.MAX_VALUE : max, true, Map.of()),
                     Map.of());

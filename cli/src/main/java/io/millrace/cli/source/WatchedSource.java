@@ -1,0 +1,85 @@
+package io.millrace.cli.source;
+
+import io.millrace.cli.command.Terminal;
+import io.millrace.cli.output.Legible;
+import io.millrace.client.Consumer;
+import io.millrace.client.ConsumerRecord;
+import io.millrace.client.TopicPartition;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Reports why a source that retries for ever returns no records. It does so once, and again only after it has
+ * returned records without a problem. For one thread.
+ */
+public final class WatchedSource implements RecordSource {
+    /** A problem is reported if two checks in a row find one, so that an election is not. */
+    private static final long CHECK_NANOS = Duration.ofSeconds(3).toNanos();
+
+    private final RecordSource source;
+    private final Supplier<Optional<String>> trouble;
+    private final Terminal terminal;
+    private long checkedNanos;
+    private boolean hadTrouble;
+    private boolean isReported;
+    private boolean hasRead;
+
+    /** @param trouble returns why a partition cannot be read now */
+    WatchedSource(RecordSource source, Supplier<Optional<String>> trouble, Terminal terminal) {
+        this.source = source;
+        this.trouble = trouble;
+        this.terminal = terminal;
+        this.checkedNanos = terminal.nanos().getAsLong();
+    }
+
+    /** @param partitions those that are assigned to the consumer */
+    public static WatchedSource of(ConsumerSource source, Collection<TopicPartition> partitions, Terminal terminal) {
+        Consumer consumer = source.consumer();
+        return new WatchedSource(
+                source,
+                () -> partitions.stream()
+                        .flatMap(partition -> consumer.trouble(partition).stream())
+                        .findFirst()
+                        .map(Throwable::getMessage),
+                terminal);
+    }
+
+    @Override
+    public List<ConsumerRecord> poll(Duration timeout) {
+        List<ConsumerRecord> records = source.poll(timeout);
+        hasRead |= !records.isEmpty();
+        long now = terminal.nanos().getAsLong();
+        if (now - checkedNanos >= CHECK_NANOS) {
+            checkedNanos = now;
+            check();
+        }
+        return records;
+    }
+
+    private void check() {
+        Optional<String> found = trouble.get();
+        if (found.isPresent() && hadTrouble && !isReported) {
+            terminal.err().println("millrace: waiting: " + Legible.text(found.get()));
+            terminal.err().flush();
+            isReported = true;
+            hasRead = false;
+        } else if (found.isEmpty() && !hadTrouble && hasRead) {
+            isReported = false;
+        }
+        hadTrouble = found.isPresent();
+    }
+
+    @Override
+    public long position(TopicPartition partition) {
+        return source.position(partition);
+    }
+
+    @Override
+    public void commit(Map<TopicPartition, Long> positions) {
+        source.commit(positions);
+    }
+}
