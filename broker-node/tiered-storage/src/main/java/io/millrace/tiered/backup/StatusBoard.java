@@ -7,6 +7,7 @@ import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
 import io.millrace.tiered.gc.OwnLocks;
 import io.millrace.tiered.gc.PackSurvey;
+import io.millrace.tiered.repository.FailureCauses;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What the leader of the metadata has learned about the backups in its term. It logs each new failure. Thread safe. */
+/** What the leader of the metadata has learned about the backups in its term. It logs each new cause of a failure. Thread safe. */
 final class StatusBoard {
     private static final Logger LOG = LoggerFactory.getLogger(StatusBoard.class);
     private static final int MAX_SHOWN_LOCKS = 100;
@@ -32,7 +33,7 @@ final class StatusBoard {
         }
     }
 
-    private record Failure(String message, long sinceMillis) {}
+    private record Failure(String message, long sinceMillis, FailureCauses causes) {}
 
     @GuardedBy("this")
     private final BackupStatus.Builder known = BackupStatus.newBuilder();
@@ -127,9 +128,14 @@ final class StatusBoard {
             if (failures.remove(work) != null) {
                 LOG.info("{} works again", work.text);
             }
-        } else if (before == null || !before.message().equals(message)) {
+            return;
+        }
+        Failure failure = before == null
+                ? new Failure(message, nowMillis, new FailureCauses())
+                : new Failure(message, before.sinceMillis(), before.causes());
+        failures.put(work, failure);
+        if (failure.causes().failed(message)) {
             LOG.warn("{} failed; will retry: {}", work.text, message);
-            failures.put(work, new Failure(message, before == null ? nowMillis : before.sinceMillis()));
         }
     }
 

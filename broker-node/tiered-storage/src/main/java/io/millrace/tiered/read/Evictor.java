@@ -12,6 +12,7 @@ import io.millrace.replication.state.tier.Evictions;
 import io.millrace.storage.PackId;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.tiered.repository.FailureCauses;
 import io.millrace.tiered.repository.PackState;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -108,7 +109,7 @@ public final class Evictor {
         private final Shard shard;
         private Iterator<Partition> round = List.<Partition>of().iterator();
         private long cleanedAt = nanos.getAsLong();
-        private String trouble = "";
+        private final FailureCauses failures = new FailureCauses();
 
         LedShard(Shard shard) {
             this.shard = shard;
@@ -124,13 +125,14 @@ public final class Evictor {
                 if (!shard.starts().isHeld()) {
                     evict(beyondRetention());
                 }
-                trouble = "";
+                if (failures.succeeded()) {
+                    LOG.info("Offloading works again for shard {}", shard.id());
+                }
             } catch (RuntimeException e) {
                 String reason = String.valueOf(e.getMessage());
-                if (!reason.equals(trouble)) {
+                if (failures.failed(reason)) {
                     LOG.warn("Failed to offload records of shard {}; will retry: {}", shard.id(), reason);
                 }
-                trouble = reason;
             }
         }
 
