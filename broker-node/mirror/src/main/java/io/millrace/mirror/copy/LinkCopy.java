@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,15 +44,20 @@ final class LinkCopy implements AutoCloseable {
     /** For a fetch without some of the broker's partitions, which cannot fetch until it has ended. */
     private static final Duration SHORT_WAIT = Duration.ofMillis(10);
 
+    /** While a partition has a problem, the reader is replaced at this age, since its credentials may be outdated. */
+    private static final Duration RENEWAL = Duration.ofSeconds(30);
+
     private final Supplier<SourceReader> readers;
     private final Throttle throttle;
     private final Runnable wakeUp;
+    private final LongSupplier nanos;
 
     /** The source fills a response in this order. A partition that received batches moves to the end. */
     private final Set<PartitionCopy> copies = new LinkedHashSet<>();
 
     private final Set<Integer> busyBrokers = new HashSet<>();
     private @Nullable SourceReader reader;
+    private long readerNanos;
     private boolean isLocating;
     private boolean isReaderBroken;
 
@@ -61,10 +67,11 @@ final class LinkCopy implements AutoCloseable {
      * @param readers throws a {@link FaultException} if the source's file is invalid
      * @param wakeUp causes a call of {@link #step}; called on any thread
      */
-    LinkCopy(Supplier<SourceReader> readers, Throttle throttle, Runnable wakeUp) {
+    LinkCopy(Supplier<SourceReader> readers, Throttle throttle, Runnable wakeUp, LongSupplier nanos) {
         this.readers = readers;
         this.throttle = throttle;
         this.wakeUp = wakeUp;
+        this.nanos = nanos;
     }
 
     /** Replaces the partitions. */
@@ -113,8 +120,17 @@ final class LinkCopy implements AutoCloseable {
         if (waiting.isEmpty()) {
             return;
         }
+        if (reader != null
+                && nanos.getAsLong() - readerNanos > RENEWAL.toNanos()
+                && waiting.stream().anyMatch(copy -> !copy.progress().problem().isEmpty())) {
+            disconnect();
+            return;
+        }
         try {
-            reader = reader == null ? readers.get() : reader;
+            if (reader == null) {
+                reader = readers.get();
+                readerNanos = nanos.getAsLong();
+            }
         } catch (FaultException e) {
             waiting.forEach(copy -> copy.onUnavailable(e.fault().message()));
             return;

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,10 +34,10 @@ final class MirrorFetcher implements AutoCloseable {
     private volatile boolean isClosed;
 
     /** @param source is closed with the fetcher */
-    MirrorFetcher(String link, MirrorSource source, Throttle throttle) {
+    MirrorFetcher(String link, MirrorSource source, Throttle throttle, LongSupplier nanos) {
         this.link = link;
         this.source = source;
-        this.copy = new LinkCopy(source::reader, throttle, this::wakeUp);
+        this.copy = new LinkCopy(source::reader, throttle, this::wakeUp, nanos);
         this.thread = Threads.daemon("broker-mirror-fetcher-" + link, this::run);
     }
 

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.quota.Tenant;
+import io.millrace.broker.quota.Throttle;
 import io.millrace.common.Threads;
 import io.millrace.error.FaultException;
 import io.millrace.mirror.source.MirrorSource;
@@ -188,17 +189,14 @@ public final class MirrorFetchers implements AutoCloseable {
             }
             return isUnused;
         });
-        byLink.forEach((link, copies) -> running.computeIfAbsent(
-                        link.name(),
-                        name -> new Running(
-                                link,
-                                new MirrorFetcher(
-                                                name,
-                                                sources.apply(link),
-                                                tenant(link).newWriteThrottle())
-                                        .start()))
+        byLink.forEach((link, copies) -> running.computeIfAbsent(link.name(), name -> start(link))
                 .fetcher()
                 .assign(copies));
+    }
+
+    private Running start(LinkEntry link) {
+        Throttle throttle = tenant(link).newWriteThrottle();
+        return new Running(link, new MirrorFetcher(link.name(), sources.apply(link), throttle, time::nanos).start());
     }
 
     @Override

@@ -33,7 +33,7 @@ final class CopyRig {
         topicId = source.topicId;
         logs = Stream.generate(() -> new SimulatedLog(random)).limit(partitions).toList();
         stored = new ArrayList<>(Collections.nCopies(partitions, MirrorProgress.NONE));
-        link = new LinkCopy(() -> source, Tenant.EXEMPT.newWriteThrottle(), () -> {});
+        link = new LinkCopy(() -> source, Tenant.EXEMPT.newWriteThrottle(), () -> {}, time);
         changeLeader();
     }
 

@@ -33,6 +33,17 @@ class PartitionCopyTest {
     }
 
     @Test
+    void aBrokerThatKeepsRefusingGetsANewReaderAlthoughMetadataIsAvailable() {
+        run();
+        rig.source.refusingBroker = source.broker;
+        run();
+        source.produce(3);
+        rig.run(Duration.ofSeconds(60));
+
+        assertThat(log.end).isEqualTo(3);
+    }
+
+    @Test
     void offsetsThatRetentionDeletedFirstAreCountedOnce() {
         source.produce(2);
         run();

@@ -32,6 +32,10 @@ final class SimulatedSource implements SourceReader {
     UUID topicId = new UUID(0, 1);
     int lossPercent;
     int silentBroker = -2;
+
+    /** Refuses the login of the present reader, but not that of the next one. */
+    int refusingBroker = -2;
+
     int maxResponseBytes = 400;
 
     SimulatedSource(Random random, int count) {
@@ -103,7 +107,7 @@ final class SimulatedSource implements SourceReader {
         if (broker != silentBroker) {
             network.add(() -> {
                 T value = answer.get();
-                boolean isLost = random.nextInt(100) < lossPercent;
+                boolean isLost = random.nextInt(100) < lossPercent || broker == refusingBroker;
                 network.add(() -> {
                     if (isLost) {
                         response.completeExceptionally(Faults.failed(ErrorCode.SOURCE_UNAVAILABLE, "", "unreachable"));
@@ -129,5 +133,6 @@ final class SimulatedSource implements SourceReader {
     @Override
     public void close() {
         network.clear();
+        refusingBroker = -2;
     }
 }
