@@ -46,7 +46,18 @@ record CommittedBatches(
      * @param logEnd no batch may begin below it
      */
     static CommittedBatches of(Fetched fetched, long offset, long logEnd, int maxBatchBytes) {
-        return new Filter(fetched.aborted(), offset, logEnd, maxBatchBytes).run(fetched.batches());
+        return new Filter(fetched.aborted(), offset, logEnd, maxBatchBytes).run(detached(fetched.batches()));
+    }
+
+    /**
+     * Copies a small part of a response. Otherwise the few batches of a partition with a slow shard would keep whole
+     * responses in memory, although only their own size is counted.
+     */
+    @SuppressWarnings("ByteBufferBackingArray") // only its length is used
+    private static ByteBuffer detached(ByteBuffer bytes) {
+        return bytes.hasArray() && bytes.remaining() < bytes.array().length / 2
+                ? ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip()
+                : bytes;
     }
 
     private static final class Filter {

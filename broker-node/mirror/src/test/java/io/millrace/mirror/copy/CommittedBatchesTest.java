@@ -38,6 +38,16 @@ class CommittedBatchesTest {
     }
 
     @Test
+    void aSmallBatchDoesNotKeepItsResponseInMemory() {
+        Batch batch = plain(0, 1, "a");
+        ByteBuffer response = ByteBuffer.allocate(1 << 20).put(bytes(batch)).flip();
+
+        List<Batch> read = filter(response.slice(), 0).batches();
+        assertThat(read).containsExactly(batch);
+        assertThat(read.get(0).bytes().array()).hasSize(batch.header().sizeInBytes());
+    }
+
+    @Test
     void anEmptyBatchThatBeginsBelowTheLogEndIsCut() {
         assertThat(filter(bytes(plain(0, 1, "old"), Batch.gap(1, 9, 1)), 4).batches())
                 .containsExactly(Batch.gap(4, 9, 1));
