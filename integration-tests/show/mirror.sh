@@ -61,8 +61,12 @@ fi
 if point 8 "Two Millrace clusters"; then
   tests $IT TwoSitesIT -Dmillrace.switches=4
   verdict $? "failover, failback, erasure, queues and active-active"
-  tests $IT DisasterRecoveryPageIT
-  verdict $? "the commands of the page on disaster recovery work"
+  tests $IT DisasterRecoveryPageIT -Dmillrace.switches=4
+  verdict $? "the commands of the page on disaster recovery work, also with TLS and logins"
+  tests $IT SiteBackupsIT -Dmillrace.switches=4
+  verdict $? "links continue after a restore, and with offloaded records"
+  tests $IT SiteCrashesIT -Dmillrace.switches=4
+  verdict $? "sites of three brokers lose leaders and a disk, and only the records that a failover reports"
   tests $IT ConsoleIT#createsALinkAndPromotesItsTopics -Dmillrace.console-mirror=true
   verdict $? "the console creates a link, and promotes its topics"
 fi

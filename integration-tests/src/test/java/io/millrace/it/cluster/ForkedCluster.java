@@ -142,6 +142,12 @@ public final class ForkedCluster implements AutoCloseable {
                 directory, count, count, false, null, false, config -> config, Map.of(), List.of(brokerOptions));
     }
 
+    /** As {@link #startOnLoopback}, with brokers that serve Kafka's clients too. */
+    public static ForkedCluster startOnLoopbackWithKafka(Path directory, int count, String... brokerOptions) {
+        return new ForkedCluster(
+                directory, count, count, false, null, true, config -> config, Map.of(), List.of(brokerOptions));
+    }
+
     /** As {@link #start}, with brokers that serve Kafka's clients too. */
     public static ForkedCluster startWithKafka(Path directory, int count, String... brokerOptions) {
         return new ForkedCluster(directory, count, count, false, null, true, null, Map.of(), List.of(brokerOptions));

@@ -4,6 +4,7 @@ import static io.millrace.it.site.Site.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.client.MirrorTopic.State;
+import io.millrace.client.QueueSettings;
 import io.millrace.client.TopicDescription;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.testing.FullStage;
@@ -15,6 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of the page "Disaster recovery and active-active", with other ports. */
@@ -23,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
 @SuppressWarnings("try")
 class DisasterRecoveryPageIT {
     private static final Path PAGE = Path.of("../docs/operate/disaster-recovery.md");
-    private static final Pattern BLOCK = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
     private static final Pattern COMMAND =
             Pattern.compile("(?:printf '(.*)' \\| )?millrace (.*) -b localhost:(7170|7270)");
 
@@ -32,30 +33,13 @@ class DisasterRecoveryPageIT {
 
     @Test
     void aGroupContinuesAfterAFailoverAndAFailback() throws IOException {
-        List<String> blocks = BLOCK.matcher(Files.readString(PAGE))
-                .results()
-                .map(block -> block.group(1))
-                .toList();
-        assertThat(blocks).hasSize(6);
-        try (Site east = new Site(home, "east");
-                Site west = new Site(home, "west")) {
-            assertThat(run(blocks.get(1), east, west).get(2).lines()).containsExactly("one", "two");
-            String id = east.admin().describeTopic("orders").id();
-            west.awaitCopy(east, "orders");
-            await().until(() -> west.mirrors().describe(east.link(), "orders").groups() == 1);
+        List<String> blocks = blocks(PAGE, "sh");
+        assertThat(blocks).hasSize(7);
+        try (LocalSite east = new LocalSite(home, "east");
+                LocalSite west = new LocalSite(home, "west")) {
+            drill(blocks, east, west);
 
-            east.close();
-            List<CliTool.Run> failover = run(blocks.get(2), east, west);
-            assertThat(failover.get(0).out()).contains("orders/0 is writable from 3.");
-            assertThat(failover.get(1).lines()).containsExactly("three");
-
-            east.start();
-            run(blocks.get(3), east, west);
-            east.awaitState(west.link(), "orders", State.MIRRORING);
-            assertThat(run(blocks.get(4), east, west).get(2).lines()).containsExactly("four");
-            assertThat(east.admin().describeTopic("orders").id()).isEqualTo(id);
-
-            run(blocks.get(5), east, west);
+            run(blocks.get(6), east, west);
             east.write("orders", "five");
             east.write("clicks", "from the east");
             west.write("clicks", "from the west");
@@ -66,6 +50,66 @@ class DisasterRecoveryPageIT {
             assertNoLoop(east, west);
             assertNoLoop(west, east);
         }
+    }
+
+    @Test
+    @EnabledIfSystemProperty(named = "millrace.switches", matches = "\\d+")
+    void theDrillWorksBetweenSecuredSites() throws IOException {
+        List<String> blocks = blocks(PAGE, "sh");
+        try (LocalSite east = new LocalSite(home, "east", LocalSite.SECURED);
+                LocalSite west = new LocalSite(home, "west", LocalSite.SECURED)) {
+            admitLink(east, blocks.get(5));
+            admitLink(west, blocks.get(5));
+            drill(blocks, east, west);
+
+            east.client().queues().create("jobs", "orders", true, QueueSettings.DEFAULT);
+            assertThat(east.drain("jobs")).hasSize(4);
+            east.write("orders", "five");
+            west.awaitCopy(east, "orders");
+            west.run("mirror", "verify", east.link());
+            east.admin().setReadOnly("orders", true);
+            west.promote(east, "orders");
+            assertThat(west.drain("jobs")).containsExactly("five");
+            assertThat(west.run("consume", "orders", "--group", "billing", "--max", "1"))
+                    .containsExactly("five");
+            System.out.println("mirror: records, a group and a queue change between sites with TLS and logins");
+        }
+    }
+
+    /** Creates the user of the other site's link, and the source file that the page "Mirroring" shows. */
+    private static void admitLink(LocalSite site, String commands) throws IOException {
+        String password = "the password of " + site.name;
+        commands.lines().forEach(line -> site.runWith(password + "\n", arguments(line.replace("millrace ", ""))));
+        site.writeSourceFile(blocks(PAGE.resolveSibling("mirroring.md"), "properties")
+                .get(0)
+                .replace("/etc/millrace/mirror/ca.pem", site.authorities().toString())
+                .replace("SECRET", password));
+    }
+
+    private static void drill(List<String> blocks, LocalSite east, LocalSite west) {
+        assertThat(run(blocks.get(1), east, west).get(2).lines()).containsExactly("one", "two");
+        String id = east.admin().describeTopic("orders").id();
+        west.awaitCopy(east, "orders");
+        await().until(() -> west.mirrors().describe(east.link(), "orders").groups() == 1);
+
+        east.close();
+        List<CliTool.Run> failover = run(blocks.get(2), east, west);
+        assertThat(failover.get(0).out()).contains("orders/0 is writable from 3.");
+        assertThat(failover.get(1).lines()).containsExactly("three");
+
+        east.start();
+        run(blocks.get(3), east, west);
+        east.awaitState(west.link(), "orders", State.MIRRORING);
+        assertThat(run(blocks.get(4), east, west).get(2).lines()).containsExactly("four");
+        assertThat(east.admin().describeTopic("orders").id()).isEqualTo(id);
+    }
+
+    private static List<String> blocks(Path page, String language) throws IOException {
+        return Pattern.compile("```" + language + "\n(.*?)```", Pattern.DOTALL)
+                .matcher(Files.readString(page))
+                .results()
+                .map(block -> block.group(1))
+                .toList();
     }
 
     private static void assertActiveActive(Site site, String link, String copy, String value) {
@@ -93,7 +137,7 @@ class DisasterRecoveryPageIT {
                 .containsExactlyInAnyOrder("orders", "clicks", other.name + ".clicks");
     }
 
-    private List<CliTool.Run> run(String block, Site east, Site west) {
+    private static List<CliTool.Run> run(String block, Site east, Site west) {
         return block.lines()
                 .map(line -> {
                     Matcher command = COMMAND.matcher(line);
@@ -101,11 +145,12 @@ class DisasterRecoveryPageIT {
                     Site site = command.group(3).equals("7170") ? east : west;
                     String input =
                             command.group(1) == null ? "" : command.group(1).replace("\\n", "\n");
-                    String arguments = command.group(2).replace("'", "") + " -b " + site.address();
-                    CliTool.Run run = CliTool.in(home, "").runWith(input, arguments.split(" ", -1));
-                    assertThat(run.exitCode()).as("%s: %s", line, run.err()).isZero();
-                    return run;
+                    return site.runWith(input, arguments(command.group(2)));
                 })
                 .toList();
+    }
+
+    private static String[] arguments(String line) {
+        return line.replace("'", "").split(" ", -1);
     }
 }

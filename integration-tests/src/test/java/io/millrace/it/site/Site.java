@@ -3,84 +3,85 @@ package io.millrace.it.site;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Admin;
-import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
 import io.millrace.client.MirrorTopic;
 import io.millrace.client.Mirrors;
 import io.millrace.client.NewLink;
 import io.millrace.client.PartitionDescription;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueDescription;
+import io.millrace.client.QueueMessage;
+import io.millrace.client.QueueWorker;
 import io.millrace.client.RecordMetadata;
 import io.millrace.it.cluster.CliTool;
-import io.millrace.testing.FreePorts;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
-import org.jspecify.annotations.Nullable;
 
-/** A standalone broker in this process that can be another one's source. It keeps its ports when it restarts. */
-final class Site implements AutoCloseable {
+/** A cluster that can be another one's source. It keeps its ports when it restarts. */
+@SuppressWarnings("try")
+abstract class Site implements AutoCloseable {
     final String name;
-    private final Path home;
-    private final int port;
-    private final int kafkaPort;
-    private @Nullable TestBroker broker;
-    private @Nullable MillraceClient client;
 
-    /** @param home shared by all sites of a test */
-    Site(Path home, String name) throws IOException {
-        List<Integer> ports = FreePorts.take(2);
-        this.name = name;
+    /** Shared by all sites of a test. */
+    final Path home;
+
+    Site(Path home, String name) {
         this.home = home;
-        this.port = ports.get(0);
-        this.kafkaPort = ports.get(1);
-        Files.createDirectories(home.resolve("sources"));
-        Files.writeString(home.resolve("sources/" + name + ".properties"), "bootstrap.servers=" + kafkaAddress());
-        start();
+        this.name = name;
+    }
+
+    abstract String address();
+
+    abstract String kafkaAddress();
+
+    abstract MillraceClient client();
+
+    @Override
+    public abstract void close();
+
+    /** Returns the setting by which a broker finds the source files. */
+    final String sourcesSetting() {
+        return "mirror.sources=" + home.resolve("sources");
+    }
+
+    /** Writes the file with which other sites reach this one. Its address overrides one in the lines. */
+    final void writeSourceFile(String lines) {
+        try {
+            Path sources = Files.createDirectories(home.resolve("sources"));
+            Files.writeString(sources.resolve(name + ".properties"), lines + "bootstrap.servers=" + kafkaAddress());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     static ConditionFactory await() {
         return Awaitility.await()
-                .atMost(Duration.ofSeconds(90))
+                .atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofMillis(100))
                 .pollInSameThread();
-    }
-
-    void start() {
-        broker = TestBroker.start(
-                data(),
-                "listen.port=" + port,
-                "kafka.port=" + kafkaPort,
-                "amqp.port=-1",
-                "stop.grace=0s",
-                "mirror.sources=" + home.resolve("sources"));
-        client = Millrace.connect(address());
-    }
-
-    Path data() {
-        return home.resolve(name);
-    }
-
-    String address() {
-        return "127.0.0.1:" + port;
-    }
-
-    String kafkaAddress() {
-        return "127.0.0.1:" + kafkaPort;
-    }
-
-    MillraceClient client() {
-        return Objects.requireNonNull(client);
     }
 
     Admin admin() {
@@ -120,9 +121,21 @@ final class Site implements AutoCloseable {
 
     /** Returns the output of a command that must succeed. */
     List<String> run(String... arguments) {
-        CliTool.Run run = CliTool.in(home, address()).run(arguments);
-        assertThat(run.exitCode()).as(run.err()).isZero();
-        return run.lines();
+        return runWith("", arguments).lines();
+    }
+
+    CliTool.Run runWith(String input, String... arguments) {
+        CliTool.Run run = CliTool.in(home, address())
+                .runWith(new ByteArrayInputStream(input.getBytes(UTF_8)), environment(), arguments);
+        assertThat(run.exitCode())
+                .as("%s: %s%s", List.of(arguments), run.out(), run.err())
+                .isZero();
+        return run;
+    }
+
+    /** Returns the variables that commands need. */
+    Map<String, String> environment() {
+        return Map.of();
     }
 
     List<String> read(String topic) {
@@ -136,8 +149,9 @@ final class Site implements AutoCloseable {
     }
 
     MirrorTopic awaitState(String link, String topic, MirrorTopic.State state) {
-        await().untilAsserted(() -> assertThat(mirrors().describe(link).topics())
-                .anyMatch(one -> one.name().equals(topic) && one.state() == state));
+        await().ignoreExceptionsInstanceOf(MillraceException.class)
+                .untilAsserted(() -> assertThat(mirrors().describe(link).topics())
+                        .anyMatch(one -> one.name().equals(topic) && one.state() == state));
         return mirrors().describe(link, topic);
     }
 
@@ -147,18 +161,84 @@ final class Site implements AutoCloseable {
     }
 
     void promote(Site source, String topic) {
-        await().untilAsserted(() -> assertThat(
-                        mirrors().promote(source.link(), List.of(topic)).blockers())
-                .isEmpty());
+        await().ignoreExceptionsInstanceOf(MillraceException.class)
+                .untilAsserted(() -> assertThat(
+                                mirrors().promote(source.link(), List.of(topic)).blockers())
+                        .isEmpty());
     }
 
-    @Override
-    public void close() {
-        if (client != null && broker != null) {
-            client.close();
-            broker.close();
+    void failOver(Site source) {
+        await().ignoreExceptionsInstanceOf(MillraceException.class)
+                .untilAsserted(
+                        () -> assertThat(mirrors().failOverAll(source.link()).blockers())
+                                .isEmpty());
+    }
+
+    /** Returns a producer whose transactions are initialized. */
+    KafkaProducer<String, String> transactionalProducer() {
+        KafkaProducer<String, String> producer = new KafkaProducer<>(
+                Map.of("bootstrap.servers", kafkaAddress(), "transactional.id", "shop"),
+                new StringSerializer(),
+                new StringSerializer());
+        try {
+            producer.initTransactions();
+            return producer;
+        } catch (RuntimeException e) {
+            producer.close(Duration.ZERO);
+            throw e;
         }
-        client = null;
-        broker = null;
+    }
+
+    /** Reads from the offsets of the group billing to the end, and commits. */
+    List<String> consume(String topic) {
+        List<Long> ends = ends(topic);
+        List<TopicPartition> partitions = IntStream.range(0, ends.size())
+                .mapToObj(number -> new TopicPartition(topic, number))
+                .toList();
+        List<String> values = new ArrayList<>();
+        try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(
+                Map.of(
+                        "bootstrap.servers", kafkaAddress(),
+                        "group.id", "billing",
+                        "enable.auto.commit", "false",
+                        "auto.offset.reset", "earliest",
+                        "fetch.max.wait.ms", "50",
+                        "isolation.level", "read_committed"),
+                new StringDeserializer(),
+                new StringDeserializer())) {
+            consumer.assign(partitions);
+            await().until(() -> {
+                consumer.poll(Duration.ofMillis(50)).forEach(record -> values.add(record.value()));
+                return partitions.stream().allMatch(one -> consumer.position(one) >= ends.get(one.partition()));
+            });
+            consumer.commitSync();
+        }
+        return values;
+    }
+
+    /** Returns the messages that a worker receives until the queue has no unfinished one. */
+    List<String> drain(String queue) {
+        Queue<String> delivered = new ConcurrentLinkedQueue<>();
+        try (QueueWorker worker = client().work(queue).handle(message -> delivered.add(text(message)))) {
+            awaitPending(queue, 0);
+        }
+        return List.copyOf(delivered);
+    }
+
+    void awaitPending(String queue, long count) {
+        await().ignoreExceptionsInstanceOf(MillraceException.class).untilAsserted(() -> {
+            List<QueueDescription.Partition> partitions =
+                    client().queues().describe(queue).partitions();
+            assertThat(partitions).allMatch(one -> one.problem().isEmpty());
+            assertThat(partitions.stream()
+                            .mapToLong(QueueDescription.Partition::pending)
+                            .sum())
+                    .as("%s", partitions)
+                    .isEqualTo(count);
+        });
+    }
+
+    static String text(QueueMessage message) {
+        return new String(Objects.requireNonNull(message.value()), UTF_8);
     }
 }

@@ -1,6 +1,7 @@
 package io.millrace.it.site;
 
 import static io.millrace.it.site.Site.await;
+import static io.millrace.it.site.Site.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,24 +23,17 @@ import io.millrace.client.RetryAfterException;
 import io.millrace.client.StartAt;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.FullStage;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.PolicyViolationException;
-import org.apache.kafka.common.serialization.StringDeserializer;
-import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,13 +52,13 @@ class TwoSitesIT {
     private static final int SWITCHES = Integer.getInteger("millrace.switches", 2);
     private static final String TOPIC = "orders";
 
-    private Site east;
-    private Site west;
+    private LocalSite east;
+    private LocalSite west;
 
     @BeforeEach
-    void start(@TempDir Path home) throws IOException {
-        east = new Site(home, "east");
-        west = new Site(home, "west");
+    void start(@TempDir Path home) {
+        east = new LocalSite(home, "east");
+        west = new LocalSite(home, "west");
     }
 
     @AfterEach
@@ -87,10 +81,10 @@ class TwoSitesIT {
             Site from = round % 2 == 0 ? east : west;
             Site to = round % 2 == 0 ? west : east;
             to.awaitState(from.link(), TOPIC, State.MIRRORING);
-            try (KafkaProducer<String, String> producer = producer(from)) {
+            try (KafkaProducer<String, String> producer = from.transactionalProducer()) {
                 transact(producer, round + " aborted", false);
                 committed.addAll(transact(producer, round + " committed", true));
-                consumed.addAll(consume(from));
+                consumed.addAll(from.consume(TOPIC));
                 List<String> last = begin(producer, round + " last");
                 from.admin().setReadOnly(TOPIC, true);
                 assertThat(to.mirrors().promote(from.link(), List.of(TOPIC)).blockers())
@@ -112,7 +106,7 @@ class TwoSitesIT {
                     .isEmpty();
         }
         Site last = SWITCHES % 2 == 0 ? east : west;
-        consumed.addAll(consume(last));
+        consumed.addAll(last.consume(TOPIC));
 
         assertThat(consumed).containsExactlyInAnyOrderElementsOf(committed);
         assertThat(east.read(TOPIC)).containsExactlyInAnyOrderElementsOf(committed);
@@ -122,15 +116,6 @@ class TwoSitesIT {
         System.out.println(
                 "mirror: " + SWITCHES + " changes of site under transactions without a new copy; a group read "
                         + consumed.size() + " of " + committed.size() + " committed records, each once");
-    }
-
-    private static KafkaProducer<String, String> producer(Site site) {
-        KafkaProducer<String, String> producer = new KafkaProducer<>(
-                Map.of("bootstrap.servers", site.kafkaAddress(), "transactional.id", "shop"),
-                new StringSerializer(),
-                new StringSerializer());
-        producer.initTransactions();
-        return producer;
     }
 
     private static List<String> transact(KafkaProducer<String, String> producer, String name, boolean commits) {
@@ -154,30 +139,6 @@ class TwoSitesIT {
         return values;
     }
 
-    /** Reads from the group's offsets to the end, and commits. */
-    private static List<String> consume(Site site) {
-        List<TopicPartition> partitions = List.of(new TopicPartition(TOPIC, 0), new TopicPartition(TOPIC, 1));
-        List<String> values = new ArrayList<>();
-        try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(
-                Map.of(
-                        "bootstrap.servers", site.kafkaAddress(),
-                        "group.id", "billing",
-                        "enable.auto.commit", "false",
-                        "auto.offset.reset", "earliest",
-                        "fetch.max.wait.ms", "50",
-                        "isolation.level", "read_committed"),
-                new StringDeserializer(),
-                new StringDeserializer())) {
-            consumer.assign(partitions);
-            await().until(() -> {
-                consumer.poll(Duration.ofMillis(50)).forEach(record -> values.add(record.value()));
-                return partitions.stream().map(consumer::position).toList().equals(site.ends(TOPIC));
-            });
-            consumer.commitSync();
-        }
-        return values;
-    }
-
     @Test
     @EnabledIfSystemProperty(named = "millrace.switches", matches = "\\d+")
     void aFailoverReportsEveryMissingRecordAndTheOldSiteKeepsThem() {
@@ -192,8 +153,7 @@ class TwoSitesIT {
         List<RecordMetadata> missing = east.write(TOPIC, values("missing"));
         east.close();
         west.start();
-        await().ignoreExceptions()
-                .until(() -> west.mirrors().failOverAll(east.link()).isComplete());
+        west.failOver(east);
         west.write(TOPIC, values("new"));
         assertThat(west.read(TOPIC)).hasSize(60).noneMatch(value -> value.startsWith("missing"));
 
@@ -347,7 +307,7 @@ class TwoSitesIT {
         });
 
         east.close();
-        await().until(() -> west.mirrors().failOverAll(east.link()).isComplete());
+        west.failOver(east);
         assertThat(work(west, "east.jobs", 30)).containsExactlyInAnyOrder(values("waiting"));
         System.out.println("mirror: after a failover, a queue delivers its 30 waiting messages and no finished one");
     }
@@ -387,9 +347,5 @@ class TwoSitesIT {
         if (text(message).equals("retried")) {
             throw RetryAfterException.failed("busy", Duration.ofHours(2));
         }
-    }
-
-    private static String text(QueueMessage message) {
-        return new String(Objects.requireNonNull(message.value()), UTF_8);
     }
 }
