@@ -20,7 +20,7 @@ final class LocalSite extends Site {
     /** With this setting, the client and the commands log in with the broker's admin token. */
     static final String SECURED = "security=on";
 
-    private final List<Integer> ports = FreePorts.take(2);
+    private final List<Integer> ports = FreePorts.take(3);
     private final String[] settings;
     private @Nullable TestBroker broker;
     private @Nullable MillraceClient client;
@@ -39,7 +39,8 @@ final class LocalSite extends Site {
                         settings,
                         "listen.port=" + ports.get(0),
                         "kafka.port=" + ports.get(1),
-                        "amqp.port=-1",
+                        "amqp.port=" + amqpPort(),
+                        "amqp.management-port=-1",
                         "stop.grace=0s",
                         sourcesSetting()));
         ClientConfig.Builder config = ClientConfig.builder().bootstrap(address());
@@ -62,6 +63,10 @@ final class LocalSite extends Site {
 
     Path data() {
         return home.resolve(name);
+    }
+
+    int amqpPort() {
+        return ports.get(2);
     }
 
     Path authorities() {

@@ -6,8 +6,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
 import io.millrace.client.BrowsedMessage;
+import io.millrace.client.Consumer;
 import io.millrace.client.ErasureReceipt;
+import io.millrace.client.GroupPosition;
 import io.millrace.client.MirrorTopic;
 import io.millrace.client.MirrorTopic.State;
 import io.millrace.client.NewTopic;
@@ -21,6 +25,7 @@ import io.millrace.client.QueueWorker;
 import io.millrace.client.RecordMetadata;
 import io.millrace.client.RetryAfterException;
 import io.millrace.client.StartAt;
+import io.millrace.client.TopicPartition;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
@@ -137,6 +142,42 @@ class TwoSitesIT {
         }
         producer.flush();
         return values;
+    }
+
+    @Test
+    void aGroupThatHasNeverCommittedContinuesWhereItJoined() {
+        east.admin().createTopic(NewTopic.of(TOPIC, 1));
+        east.write(TOPIC, "before");
+        try (Consumer consumer = east.client().newConsumer()) {
+            consumer.claim("billing", List.of(new TopicPartition(TOPIC, 0)), StartAt.end());
+        }
+        east.write(TOPIC, "unread");
+        east.admin().setReadOnly(TOPIC, true);
+
+        west.mirrors().create(east.everything());
+        west.promote(east, TOPIC);
+
+        assertThat(west.admin().positions("billing", TOPIC))
+                .map(GroupPosition::position)
+                .containsExactly(1L);
+        assertThat(west.run("consume", TOPIC, "--group", "billing", "--max", "1"))
+                .containsExactly("unread");
+    }
+
+    @Test
+    void theTopicOfAnAmqpQueueIsNotCopied() throws Exception {
+        east.admin().createTopic(NewTopic.of(TOPIC, 1));
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setHost("127.0.0.1");
+        factory.setPort(east.amqpPort());
+        try (Connection connection = factory.newConnection()) {
+            connection.createChannel().queueDeclare("replies", true, false, false, null);
+        }
+
+        assertThat(east.admin().listTopics()).hasSize(2);
+        assertThat(west.mirrors().plan(east.everything()).topics())
+                .map(MirrorTopic::name)
+                .containsExactly(TOPIC);
     }
 
     @Test

@@ -83,10 +83,13 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
             MetadataRequestData request, Call call, @Nullable List<MetadataRequestTopic> wanted, LinkQuery link) {
         MetadataResponseData response = answer(request, call, wanted, Map.of());
         LinkDetails details = new LinkDetails(core.core().partitions(), call.caller(), link.getWithPartitions());
-        for (MetadataResponseTopic described : response.topics()) {
+        for (var topics = response.topics().iterator(); topics.hasNext(); ) {
+            MetadataResponseTopic described = topics.next();
             UUID id = described.errorCode() == KafkaError.NONE ? KafkaCore.id(described.topicId()) : null;
             Topic topic = id == null ? null : core.topic(call, id);
-            if (topic != null) {
+            if (topic != null && LinkDetails.isHidden(topic)) {
+                topics.remove();
+            } else if (topic != null) {
                 LinkFields.add(described, details.of(topic));
             }
         }

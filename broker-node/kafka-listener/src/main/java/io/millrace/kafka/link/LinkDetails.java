@@ -37,6 +37,11 @@ public final class LinkDetails {
         this.withPartitions = withPartitions;
     }
 
+    /** Whether links must not copy a topic. That of an AMQP queue is of no use without the queue. */
+    public static boolean isHidden(Topic topic) {
+        return StrictQueues.areOn(topic);
+    }
+
     /** @param topic one that the caller may describe */
     public TopicDetails of(Topic topic) {
         TopicDetails.Builder details = TopicDetails.newBuilder()
@@ -63,12 +68,11 @@ public final class LinkDetails {
         return details.build();
     }
 
-    /** Returns the work queues that the caller may read, without those of share groups and of AMQP. */
+    /** Returns the work queues that the caller may read, without those of share groups. */
     private List<QueueEntry> queues(Topic topic) {
         return topic.queues().values().stream()
                 .filter(queue -> queue.state() == QueueEntry.State.LIVE
                         && queue.group().isEmpty()
-                        && !StrictQueues.areOn(topic)
                         && caller.may(Operation.READ, Resource.queue(queue.name())))
                 .toList();
     }

@@ -40,6 +40,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Returns the committed positions of groups. An offset of -1 makes the client begin at its reset policy, so it is
  * returned only where no position was committed. If a shard cannot be read, the whole group has an error.
+ *
+ * <p>A request for all topics, as tools and links send it, also returns the initial positions of a Millrace group. Its
+ * members continue at these as at committed ones.
  */
 record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.Handler<OffsetFetchRequestData> {
     private static final int FIRST_WITH_ERROR = 2;
@@ -165,7 +168,7 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
         }
     }
 
-    /** @param wanted numbers of partitions by topic; null: all with a committed position */
+    /** @param wanted numbers of partitions by topic; null: all with a position */
     private Found find(
             Call call, String group, @Nullable Map<String, List<Integer>> wanted, boolean isStable, long deadline) {
         try {
@@ -177,11 +180,12 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
                     .classic()
                     .positions(call.caller(), group, now -> shards(call, now, wanted), isStable, deadline)
                     .forEach(one -> known.put(one.partition(), one));
-            return new Found(
-                    KafkaError.NONE,
-                    wanted == null
-                            ? committed(call, image, known, isStable)
-                            : requested(call, image, wanted, known, isStable));
+            if (wanted != null) {
+                return new Found(KafkaError.NONE, requested(call, image, wanted, known, isStable));
+            }
+            boolean withInitial =
+                    !core.core().groups().classic().exists(call.caller().qualify(group));
+            return new Found(KafkaError.NONE, all(call, image, known, isStable, withInitial));
         } catch (FaultException e) {
             return new Found(GroupFaults.code(e), Map.of());
         }
@@ -221,17 +225,21 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
         return call.caller().may(Operation.DESCRIBE, Resource.topic(topic));
     }
 
-    private Map<String, List<OffsetFetchResponsePartitions>> committed(
-            Call call, ClusterImage image, Map<PartitionId, PositionStanding> known, boolean isStable) {
+    private Map<String, List<OffsetFetchResponsePartitions>> all(
+            Call call,
+            ClusterImage image,
+            Map<PartitionId, PositionStanding> known,
+            boolean isStable,
+            boolean withInitial) {
         Map<String, List<OffsetFetchResponsePartitions>> topics = new TreeMap<>();
         known.forEach((id, position) -> {
             Topic topic = image.topic(id.topic());
-            if (topic != null
-                    && (position.commit().isCommitted()
-                            || (isStable && position.commit().isPending()))
-                    && isVisible(call, topic.name())) {
+            boolean isReported = position.commit().isCommitted()
+                    || (isStable && position.commit().isPending());
+            if (topic != null && (isReported || withInitial) && isVisible(call, topic.name())) {
+                OffsetFetchResponsePartitions answer = partition(id.number(), position, isStable);
                 topics.computeIfAbsent(topic.name(), name -> new ArrayList<>())
-                        .add(partition(id.number(), position, isStable));
+                        .add(isReported ? answer : answer.setCommittedOffset(position.position()));
             }
         });
         return topics;
