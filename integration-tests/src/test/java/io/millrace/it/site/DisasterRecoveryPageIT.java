@@ -3,6 +3,7 @@ package io.millrace.it.site;
 import static io.millrace.it.site.Site.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.client.Access;
 import io.millrace.client.MirrorTopic.State;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.TopicDescription;
@@ -73,6 +74,30 @@ class DisasterRecoveryPageIT {
             assertThat(west.run("consume", "orders", "--group", "billing", "--max", "1"))
                     .containsExactly("five");
             System.out.println("mirror: records, a group and a queue change between sites with TLS and logins");
+        }
+    }
+
+    /** A source also omits a group from its list during an election. */
+    @Test
+    void aGroupThatTheSourceNoLongerListsBlocksAPromotion() throws IOException {
+        List<String> blocks = blocks(PAGE, "sh");
+        try (LocalSite east = new LocalSite(home, "east", LocalSite.SECURED);
+                LocalSite west = new LocalSite(home, "west")) {
+            admitLink(east, blocks.get(5));
+            run(blocks.get(1), east, west);
+            west.awaitCopy(east, "orders");
+            await().until(() -> west.mirrors().describe(east.link(), "orders").groups() == 1);
+
+            Access.Rule deny = new Access.Rule(
+                    true, "user:mirror", "", Access.Kind.GROUP, "billing", false, Access.Operation.DESCRIBE);
+            east.client().access().addRules(List.of(deny));
+            east.admin().setReadOnly("orders", true);
+            await().untilAsserted(() -> assertThat(
+                            west.mirrors().promoteAll(east.link()).blockers())
+                    .anyMatch(blocker -> blocker.reason().contains("group/billing")));
+
+            east.client().access().removeRules(List.of(deny));
+            west.promote(east, "orders");
         }
     }
 

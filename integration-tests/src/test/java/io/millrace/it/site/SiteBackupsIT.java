@@ -100,7 +100,6 @@ class SiteBackupsIT {
         await().untilAsserted(() -> assertThat(
                         east.mirrors().describe(west.link(), TOPIC).problem())
                 .contains("already exists"));
-        east.client().queues().delete(QUEUE, false);
         east.admin().deleteTopic(TOPIC);
         switchSites(west, east, write(west, "in the west"));
         System.out.println("mirror: a link takes no record of a restored source, which can then copy the mirror");

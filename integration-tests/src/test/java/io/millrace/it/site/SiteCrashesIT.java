@@ -155,7 +155,6 @@ class SiteCrashesIT {
     /** The old site has diverged, and is copied again. */
     private void failBack(ForkedSite old, ForkedSite source) {
         assertThat(old.awaitState(source.link(), TOPIC, State.FAILED).problem()).contains("diverged");
-        old.client().queues().delete(QUEUE, false);
         old.admin().deleteTopic(TOPIC);
         killDuring(old, old.metadataLeader(), () -> old.awaitCopy(source, TOPIC));
         assertEqual(source, old);

@@ -31,12 +31,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Copies the offsets of a link's groups, and creates the groups that are missing. The shards decide what is stored: they limit an
@@ -52,6 +55,12 @@ final class GroupCopy {
 
     /** A hash of each group's offsets that were stored without being limited, so that an idle group causes no writes. */
     private Map<String, HashCode> stored = Map.of();
+
+    /**
+     * The groups that have had offsets in a mirrored topic, until they have none at all. A source omits a group from its
+     * list while it elects the group's coordinator, and a promotion would then keep outdated offsets.
+     */
+    private final Set<String> seen = new HashSet<>();
 
     enum Scope {
         /** The groups whose offsets have changed at the source. */
@@ -86,7 +95,9 @@ final class GroupCopy {
     List<String> names() {
         return link.groups().isEmpty()
                 ? List.of()
-                : source.groups().stream().filter(link::matchesGroup).toList();
+                : Stream.concat(source.groups().stream().filter(link::matchesGroup), seen.stream())
+                        .distinct()
+                        .toList();
     }
 
     /** A group that fails delays no other. */
@@ -102,6 +113,7 @@ final class GroupCopy {
         for (List<String> some : Lists.partition(names, GROUPS_AT_ONCE)) {
             var read = source.offsets(some, false);
             problems.putAll(read.problems());
+            seen.removeAll(Maps.filterValues(read.values(), Map::isEmpty).keySet());
             if (scope == Scope.FINAL) {
                 // The transactions of a group that reads only other topics must not delay these.
                 read = source.offsets(
@@ -121,6 +133,7 @@ final class GroupCopy {
                     Parallel.each(all, group -> group.hash().equals(known.get(group.group())) || write(group, states));
             for (int i = 0; i < all.size(); i++) {
                 Offsets group = all.get(i);
+                seen.add(group.group());
                 Fault fault = results.get(i).fault();
                 if (fault != null) {
                     problems.put(group.group(), fault.message());

@@ -146,7 +146,8 @@ final class LinkWorker implements AutoCloseable {
                     link.resource(),
                     "Source " + link.source() + " is now cluster " + cluster.id()
                             + ", but the link copies from cluster " + link.sourceClusterId()
-                            + ". The link is paused. Correct the source's file, and resume the link.");
+                            + ". The link is paused. Correct the source's file, and resume the link. If the source was"
+                            + " replaced or restored from a backup, fail the topics over or delete them, and create another link.");
         }
         return new LinkPlan(link, services.image(), cluster);
     }
