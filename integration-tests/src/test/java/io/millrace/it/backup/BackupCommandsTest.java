@@ -12,10 +12,13 @@ import io.millrace.it.cluster.CliTool;
 import io.millrace.testing.DiskUse;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -123,6 +126,15 @@ class BackupCommandsTest {
                         .contains("Mount or create it")
                         .doesNotContain("Is a broker running"));
             }
+
+            ByteArrayOutputStream err = new ByteArrayOutputStream();
+            var following = CompletableFuture.supplyAsync(
+                    () -> cli.runWatched(err, "consume", "offloaded", "--follow", "--max", "1"));
+            EVENTUALLY.untilAsserted(() -> assertThat(err.toString(StandardCharsets.UTF_8))
+                    .contains("millrace: waiting:", "Mount or create it"));
+            Files.move(directory.resolve("unmounted"), store);
+            assertThat(following.join().lines()).containsExactly("one");
+            assertThat(following.join().err()).containsOnlyOnce("waiting");
         }
         try (TestBroker broker = TestBroker.start(data)) {
             assertThat(run(cli(broker), 0, "backup status")).contains("off;", "cannot serve offloaded records");

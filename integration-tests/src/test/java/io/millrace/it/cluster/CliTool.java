@@ -62,11 +62,19 @@ public final class CliTool {
 
     /** @param variables added to the command's environment */
     public Run runWith(InputStream input, Map<String, String> variables, String... arguments) {
+        return run(input, variables, new ByteArrayOutputStream(), arguments);
+    }
+
+    /** @param err receives the standard error while the command runs, for another thread to read */
+    public Run runWatched(ByteArrayOutputStream err, String... arguments) {
+        return run(InputStream.nullInputStream(), Map.of(), err, arguments);
+    }
+
+    private Run run(InputStream input, Map<String, String> variables, ByteArrayOutputStream err, String[] arguments) {
         Map<String, String> environment = new HashMap<>(variables);
         environment.putIfAbsent("MILLRACE_BOOTSTRAP", bootstrap);
         environment.put("XDG_CONFIG_HOME", home.resolve("config").toString());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        ByteArrayOutputStream err = new ByteArrayOutputStream();
         StandardOutput standard = new StandardOutput(out, () -> false);
         Terminal terminal = new Terminal(
                 input,
