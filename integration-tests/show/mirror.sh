@@ -1,7 +1,7 @@
 #!/bin/bash
 # Shows links from Apache Kafka and between Millrace clusters, all on loopback, with one line for each figure.
 #
-#   integration-tests/show/mirror.sh                every point, about 30 minutes on two cores, with 20 GB of disk
+#   integration-tests/show/mirror.sh                every point, about 45 minutes on two cores, with 20 GB of disk
 #   integration-tests/show/mirror.sh --only LIST    these points alone, such as 1,2
 #   integration-tests/show/mirror.sh --size N       N percent of the sizes and kills
 #
