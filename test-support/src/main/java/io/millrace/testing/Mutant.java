@@ -22,6 +22,7 @@ public final class Mutant extends URLClassLoader {
             "io.millrace.broker.",
             "io.millrace.amqp.",
             "io.millrace.tiered.",
+            "io.millrace.mirror.",
             "io.millrace.kafka.");
 
     /**

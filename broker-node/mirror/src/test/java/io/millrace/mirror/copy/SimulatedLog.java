@@ -6,9 +6,11 @@ import io.millrace.mirror.copy.CommittedBatches.Batch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** A local partition whose writes complete later, in their order. Some fail, before or after they were stored. */
@@ -16,6 +18,10 @@ final class SimulatedLog implements MirroredLog {
     private final Random random;
     private final Deque<Runnable> writes = new ArrayDeque<>();
     final List<Batch> batches = new ArrayList<>();
+
+    /** The offsets whose records a sweep would have removed. */
+    final Set<Long> swept = new HashSet<>();
+
     long start;
     long end;
     int lastEpoch = -1;
@@ -64,7 +70,7 @@ final class SimulatedLog implements MirroredLog {
 
     private void store(Batch batch) {
         if (batch.header().baseOffset() < end) {
-            throw new AssertionError("the batch " + batch.header() + " begins below the log end " + end);
+            throw new AssertionError("OVERLAP: the batch " + batch.header() + " begins below the log end " + end);
         }
         batches.add(batch);
         end = batch.header().lastOffset() + 1;
@@ -76,7 +82,7 @@ final class SimulatedLog implements MirroredLog {
         CompletableFuture<Long> result = new CompletableFuture<>();
         writes.add(() -> {
             if (logStart > end) {
-                throw new AssertionError("the log start " + logStart + " is above the log end " + end);
+                throw new AssertionError("TRIM: the log start " + logStart + " is above the log end " + end);
             }
             start = Math.max(start, Math.min(logStart, start + 50));
             result.complete(start);

@@ -6,6 +6,7 @@ import io.millrace.mirror.source.MirrorSource.Bounds;
 import io.millrace.mirror.source.SourceReader.Aborted;
 import io.millrace.mirror.source.SourceReader.Fetched;
 import io.millrace.mirror.source.SourceReader.Reply;
+import io.millrace.record.BatchHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,23 +16,47 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A partition of a source, with the behavior of Kafka's log. Every value is unique. */
 final class SimulatedPartition {
     private record Transaction(long producer, long first, long marker, boolean commits) {}
 
+    private record Compaction(long millis, long stableEnd) {}
+
     private final List<Batch> batches = new ArrayList<>();
     private final TreeMap<Integer, Long> epochStarts = new TreeMap<>(Map.of(0, 0L));
     private final Map<Long, Long> open = new HashMap<>();
     private final List<Transaction> ended = new ArrayList<>();
+    private final NavigableMap<Long, Compaction> removed = new TreeMap<>();
     private int written;
+    private boolean wasElectedCleanly;
     long start;
     long end;
     int epoch;
     int broker;
 
+    /** A former leader that still responds. */
+    @Nullable
+    SimulatedPartition deposed;
+
     /** The committed values, also those that were compacted or trimmed. */
     final NavigableMap<Long, String> history = new TreeMap<>();
+
+    /** Returns a copy that can respond to requests. */
+    SimulatedPartition snapshot() {
+        SimulatedPartition copy = new SimulatedPartition();
+        copy.batches.addAll(batches);
+        copy.epochStarts.clear();
+        copy.epochStarts.putAll(epochStarts);
+        copy.open.putAll(open);
+        copy.ended.addAll(ended);
+        copy.start = start;
+        copy.end = end;
+        copy.epoch = epoch;
+        copy.broker = broker;
+        return copy;
+    }
 
     void produce(int records) {
         history.putAll(TestBatches.values(List.of(add(TestBatches.plain(end, epoch, values(records))))));
@@ -72,6 +97,7 @@ final class SimulatedPartition {
 
     void elect(int leader) {
         broker = leader;
+        wasElectedCleanly = true;
         epochStarts.values().removeIf(first -> first >= end);
         epochStarts.put(++epoch, end);
     }
@@ -81,6 +107,27 @@ final class SimulatedPartition {
         long cut = batches.isEmpty()
                 ? -1
                 : batches.get(random.nextInt(batches.size())).header().baseOffset();
+        if (!truncate(cut)) {
+            return false;
+        }
+        electOther();
+        return true;
+    }
+
+    /** Elects the previous leader, which lacks the last epoch, and has records that it never replicated. */
+    boolean electFormer(int records) {
+        long cut = epochStarts.lastEntry().getValue();
+        if (!wasElectedCleanly || cut <= start || !truncate(cut)) {
+            return false;
+        }
+        epochStarts.pollLastEntry();
+        Batch own = TestBatches.plain(end, epochStarts.lastKey(), values(records));
+        history.putAll(TestBatches.values(List.of(add(own))));
+        electOther();
+        return true;
+    }
+
+    private boolean truncate(long cut) {
         if (cut < start
                 || !open.isEmpty()
                 || ended.stream().anyMatch(one -> one.first() < cut && cut <= one.marker())) {
@@ -89,10 +136,16 @@ final class SimulatedPartition {
         batches.removeIf(batch -> batch.header().baseOffset() >= cut);
         ended.removeIf(one -> one.first() >= cut);
         history.tailMap(cut).clear();
+        removed.tailMap(cut).clear();
+        removed.replaceAll((offset, one) -> new Compaction(one.millis(), Math.min(one.stableEnd(), cut)));
         end = cut;
-        elect(1 - broker);
-        produce(1);
         return true;
+    }
+
+    private void electOther() {
+        elect(1 - broker);
+        wasElectedCleanly = false;
+        produce(1);
     }
 
     void trim(long offset) {
@@ -108,15 +161,54 @@ final class SimulatedPartition {
     }
 
     /** Removes some stable records. The last stable batch remains, even without records. */
-    void compact(Random random) {
+    void compact(Random random, long nowMillis) {
         long stable = stableEnd();
+        int period = 1 + random.nextInt(2);
+        NavigableMap<Long, String> gone = readable();
         batches.replaceAll(batch ->
-                batch.header().lastOffset() >= stable || batch.header().isControl() || random.nextInt(4) > 0
+                batch.header().lastOffset() >= stable || batch.header().isControl() || random.nextBoolean()
                         ? batch
                         : TestBatches.compacted(
-                                batch, delta -> (delta + batch.header().baseOffset() + end) % 2 == 0));
-        batches.removeIf(
-                batch -> batch.header().recordCount() == 0 && batch.header().lastOffset() + 1 < stable);
+                                batch, delta -> (delta + batch.header().baseOffset() + end) % period == 0));
+        if (random.nextBoolean()) {
+            batches.removeIf(
+                    batch -> batch.header().recordCount() == 0 && batch.header().lastOffset() + 1 < stable);
+        } else {
+            joinEmptyBatches();
+        }
+        gone.keySet().removeAll(readable().keySet());
+        gone.keySet().forEach(offset -> removed.put(offset, new Compaction(nowMillis, stable)));
+    }
+
+    /** A Millrace source returns one gap for the offsets of several batches. */
+    private void joinEmptyBatches() {
+        for (int i = batches.size() - 1; i > 0; i--) {
+            BatchHeader first = batches.get(i - 1).header();
+            BatchHeader second = batches.get(i).header();
+            int epochOfBoth = first.partitionLeaderEpoch();
+            if (first.recordCount() + second.recordCount() == 0 && second.partitionLeaderEpoch() == epochOfBoth) {
+                batches.remove(i);
+                batches.set(i - 1, Batch.gap(first.baseOffset(), second.lastOffset(), epochOfBoth));
+            }
+        }
+    }
+
+    boolean isCompacted(long offset) {
+        return removed.containsKey(offset);
+    }
+
+    /**
+     * Returns the offsets that may have been the tombstone of a compacted record: they followed it at its compaction,
+     * and were removed after their retention.
+     */
+    Stream<Long> expiredTombstones(long offset, long retentionMillis) {
+        Compaction first = removed.get(offset);
+        return first == null
+                ? Stream.empty()
+                : removed.tailMap(offset).entrySet().stream()
+                        .filter(later -> later.getKey() < first.stableEnd()
+                                && later.getValue().millis() - first.millis() >= retentionMillis)
+                        .map(Map.Entry::getKey);
     }
 
     /** Returns the committed values that the log has now. */

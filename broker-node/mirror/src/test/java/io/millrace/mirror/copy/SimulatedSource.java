@@ -31,6 +31,7 @@ final class SimulatedSource implements SourceReader {
     final List<SimulatedPartition> partitions;
     UUID topicId = new UUID(0, 1);
     int lossPercent;
+    int stalledPolls;
     int silentBroker = -2;
 
     /** Refuses the login of the present reader, but not that of the next one. */
@@ -47,6 +48,7 @@ final class SimulatedSource implements SourceReader {
     public CompletableFuture<SourceCluster> cluster(Collection<String> topics) {
         return request(-1, () -> {
             var leaders = partitions.stream()
+                    .map(one -> one.deposed != null && random.nextBoolean() ? one.deposed : one)
                     .map(one -> new SourceTopic.Leader(one.broker, one.epoch))
                     .toList();
             return new SourceCluster(CLUSTER, Map.of(TOPIC, new SourceTopic(TOPIC, topicId, leaders, null)), Map.of());
@@ -86,7 +88,14 @@ final class SimulatedSource implements SourceReader {
     }
 
     private SimulatedPartition of(Target target) {
-        return partitions.get(target.partition().number());
+        SimulatedPartition current = partitions.get(target.partition().number());
+        return current.deposed != null && current.deposed.epoch == target.leaderEpoch() ? current.deposed : current;
+    }
+
+    /** As Kafka, the source checks only the epoch and the ID that a request names. */
+    private boolean accepts(Target target) {
+        return (target.leaderEpoch() < 0 || of(target).epoch == target.leaderEpoch())
+                && (target.topicId() == null || topicId.equals(target.topicId()));
     }
 
     private <Q, T> CompletableFuture<Map<SourcePartition, Reply<T>>> each(
@@ -95,8 +104,9 @@ final class SimulatedSource implements SourceReader {
             Map<SourcePartition, Reply<T>> replies = new HashMap<>();
             for (Q query : queries) {
                 Target target = targets.apply(query);
-                boolean isLeader = of(target).epoch == target.leaderEpoch() && topicId.equals(target.topicId());
-                replies.put(target.partition(), isLeader ? reply.apply(query) : new Reply.Refused<>("not the leader"));
+                replies.put(
+                        target.partition(),
+                        accepts(target) ? reply.apply(query) : new Reply.Refused<>("not the leader"));
             }
             return replies;
         });
@@ -122,7 +132,9 @@ final class SimulatedSource implements SourceReader {
 
     @Override
     public void poll(Duration timeout) {
-        if (!network.isEmpty()) {
+        if (stalledPolls > 0) {
+            stalledPolls--;
+        } else if (!network.isEmpty()) {
             network.remove(random.nextInt(network.size())).run();
         }
     }
