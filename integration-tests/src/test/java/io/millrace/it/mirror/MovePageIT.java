@@ -16,24 +16,36 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.KafkaException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the commands of the page "Migrating from Kafka" while a producer writes. A plain group moves, returns and moves
- * again; then a Kafka Streams application with exactly-once state moves.
+ * again; then a Kafka Streams application with exactly-once state moves. At last MirrorMaker 2 takes the group back.
  */
 @NeedsApacheKafka
-@Timeout(900)
+@Timeout(1200)
 final class MovePageIT {
     private static final Path PAGE = Path.of("../docs/start/from-kafka.md");
     private static final Pattern BLOCK = Pattern.compile("```\\w+\n(.*?)```", Pattern.DOTALL);
     private static final Pattern OFFSET = Pattern.compile("(?m)^billing +(\\S+ +\\d+ +\\d+) ");
+    private static final Map<String, String> TOOLS = Map.of(
+            "kafka-consumer-groups.sh", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
+            "kafka-get-offsets.sh", "org.apache.kafka.tools.GetOffsetShell",
+            "connect-mirror-maker.sh", "org.apache.kafka.connect.mirror.MirrorMaker");
+    private static final String WAY_BACK = "The way back";
     private static final int PARTITIONS = 2;
     private static final int KEYS = 10;
 
@@ -66,7 +78,7 @@ final class MovePageIT {
 
                 awaitEqualOffsets(migration);
                 bill(millrace, 100);
-                run(migration, "The way back", 0);
+                run(migration, WAY_BACK, 0);
                 bill(kafka, 100);
                 awaitEqualOffsets(migration);
                 bill(millrace, 100);
@@ -94,7 +106,80 @@ final class MovePageIT {
             print(
                     "a group and Kafka Streams each processed %,d records once; %,d were written to Kafka",
                     all.size(), atKafka);
+
+            returnWithMirrorMaker(migration);
         }
+    }
+
+    private void returnWithMirrorMaker(Migration migration) throws IOException {
+        KafkaClients kafka = migration.source;
+        KafkaClients millrace = migration.target();
+        try (var producer = millrace.transactionalProducer("aborted")) {
+            producer.beginTransaction();
+            get(producer.send(KafkaClients.numbered("input", 0, -1)));
+            producer.abortTransaction();
+        }
+        migration.millrace("topic", "alter", "output", "--set", "retain.unconsumed.millis=1d");
+        // This Kafka has one broker.
+        String replicas = Stream.of(
+                        "",
+                        "checkpoints.topic.",
+                        "offset-syncs.topic.",
+                        "heartbeats.topic.",
+                        "offset.storage.",
+                        "status.storage.",
+                        "config.storage.")
+                .map(topic -> topic + "replication.factor=1\n")
+                .collect(Collectors.joining());
+        Files.writeString(
+                directory.resolve("back.properties"),
+                addresses(migration, blocks(WAY_BACK).get(1)) + replicas);
+
+        try (Program mirrorMaker =
+                startTool(migration, commands(migration, WAY_BACK, 2).get(0))) {
+            awaitEqualValues(migration, mirrorMaker, "input");
+            millrace.write("input", written.getAndAdd(200), 200);
+            bill(millrace, 200);
+            millrace.write("input", written.getAndAdd(100), 100);
+            for (String topic : List.of("input", "output")) {
+                awaitEqualValues(migration, mirrorMaker, topic);
+            }
+            AtomicReference<String> shown = new AtomicReference<>("");
+            eventually("offsets that no longer change")
+                    .during(Duration.ofSeconds(15))
+                    .until(() -> {
+                        String now = String.join("", run(migration, WAY_BACK, 3));
+                        return now.equals(shown.getAndSet(now))
+                                && kafka.committed("billing", "millrace.input").size() == PARTITIONS;
+                    });
+            assertThat(shown.get())
+                    .contains("millrace.counter-counts-changelog:0:")
+                    .containsPattern("billing +millrace.input");
+        }
+
+        long unread = 0;
+        for (int i = 0; i < PARTITIONS; i++) {
+            unread += kafka.ends("millrace.input").get(i)
+                    - kafka.committed("billing", "millrace.input").get(i);
+        }
+        bill(kafka, "millrace.input", (int) unread);
+        assertThat(billed.stream().distinct().sorted().toList())
+                .isEqualTo(IntStream.range(0, written.get()).boxed().toList());
+        print(
+                "back at Kafka through MirrorMaker 2, the group has lost none of %,d records, and read %,d twice",
+                written.get(), billed.size() - written.get());
+    }
+
+    private static void awaitEqualValues(Migration migration, Program mirrorMaker, String topic) {
+        List<String> values = migration.target().read(topic, ConsumerRecord::value);
+        eventually("the copy of " + topic + " at Kafka")
+                .pollInterval(Duration.ofSeconds(1))
+                .failFast(() -> assertThat(mirrorMaker.isAlive())
+                        .as(mirrorMaker::output)
+                        .isTrue())
+                .ignoreExceptionsInstanceOf(KafkaException.class)
+                .untilAsserted(() -> assertThat(migration.source.read("millrace." + topic, ConsumerRecord::value))
+                        .isEqualTo(values));
     }
 
     /** Writes consecutive numbers, from which {@code StreamsCounter} can compute each again only if its counts are exact. */
@@ -111,12 +196,16 @@ final class MovePageIT {
         });
     }
 
-    /** A member of the group reads at least this many records, commits and leaves. */
     private void bill(KafkaClients cluster, int records) {
+        bill(cluster, "input", records);
+    }
+
+    /** A member of the group reads at least this many records, commits and leaves. */
+    private void bill(KafkaClients cluster, String topic, int records) {
         int goal = billed.size() + records;
         String reset = billed.isEmpty() ? "earliest" : "none";
         try (var member = cluster.consumer("group.id=billing", "auto.offset.reset=" + reset)) {
-            member.subscribe(List.of("input"));
+            member.subscribe(List.of(topic));
             eventually("the group").until(() -> {
                 member.poll(Duration.ofMillis(100)).forEach(record -> billed.add(Integer.valueOf(record.value())));
                 return billed.size() >= goal;
@@ -176,27 +265,32 @@ final class MovePageIT {
 
     /** Runs the commands of a block, and returns the output of each. */
     private List<String> run(Migration migration, String heading, int block) {
+        return commands(migration, heading, block).stream()
+                .map(line -> line.startsWith("millrace ")
+                        ? migration.millrace(
+                                line.substring("millrace ".length()).split(" ", -1))
+                        : Migration.finish(startTool(migration, line)))
+                .toList();
+    }
+
+    private List<String> commands(Migration migration, String heading, int block) {
         return addresses(migration, blocks(heading).get(block))
                 .replaceAll("\\\\\n +", "")
                 .replace("'", "")
                 .replace("offsets.csv", directory.resolve("offsets.csv").toString())
+                .replace("back.properties", directory.resolve("back.properties").toString())
                 .lines()
-                .map(line -> runCommand(migration, line))
                 .toList();
     }
 
-    private static String runCommand(Migration migration, String line) {
+    private static Program startTool(Migration migration, String line) {
         String[] redirection = line.split(" > ", 2);
         String[] command = redirection[0].split(" ", 2);
-        if (command[0].equals("millrace")) {
-            return migration.millrace(command[1].split(" ", -1));
-        }
-        assertThat(command[0]).isEqualTo("kafka-consumer-groups.sh");
         // A shell gives the redirection its usual meaning, without the standard error.
         List<String> shell = new ArrayList<>(
                 List.of("sh", "-c", "exec \"$@\"" + (redirection.length > 1 ? " > " + redirection[1] : ""), "sh"));
-        shell.addAll(ApacheKafka.command(
-                "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand", command[1].split(" ", -1)));
-        return Migration.finish(migration.startProgram(shell));
+        shell.addAll(
+                ApacheKafka.command(Objects.requireNonNull(TOOLS.get(command[0]), line), command[1].split(" ", -1)));
+        return migration.startProgram(shell);
     }
 }
