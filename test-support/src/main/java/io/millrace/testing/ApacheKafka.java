@@ -32,6 +32,8 @@ public final class ApacheKafka implements AutoCloseable {
     private static final String HOST = "127.0.0.1";
     private static final Duration DEADLINE = Duration.ofMinutes(3);
     private static final Duration POLL = Duration.ofMillis(100);
+    private static final String LOGIN_MODULE =
+            "listener.name.sasl_ssl.%s.sasl.jaas.config=org.apache.kafka.common.security.%s required%s;";
     private static final String DEFAULTS = """
             controller.listener.names=CONTROLLER
             listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_SSL:SASL_SSL
@@ -93,14 +95,12 @@ public final class ApacheKafka implements AutoCloseable {
          */
         public Builder secured(Path pem, String plainUser, String password) {
             keyStore = pem;
-            String module =
-                    "listener.name.sasl_ssl.%s.sasl.jaas.config=org.apache.kafka.common.security.%s required%s;";
             return with(
                     "ssl.keystore.type=PEM",
                     "ssl.keystore.location=" + pem,
                     "sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512",
-                    module.formatted("plain", "plain.PlainLoginModule", " user_" + plainUser + "=\"" + password + "\""),
-                    module.formatted("scram-sha-512", "scram.ScramLoginModule", ""));
+                    plainLogin(plainUser, password),
+                    LOGIN_MODULE.formatted("scram-sha-512", "scram.ScramLoginModule", ""));
         }
 
         /** Returns when every broker accepts connections. */
@@ -179,6 +179,16 @@ public final class ApacheKafka implements AutoCloseable {
         awaitListener(broker);
     }
 
+    /** Replaces the user of PLAIN, from the next start of each broker on. */
+    public void setPlainPassword(String user, String password) {
+        options.with(plainLogin(user, password));
+        processes.keySet().forEach(this::writeSettings);
+    }
+
+    private static String plainLogin(String user, String password) {
+        return LOGIN_MODULE.formatted("plain", "plain.PlainLoginModule", " user_" + user + "=\"" + password + "\"");
+    }
+
     @Override
     public void close() {
         processes.values().forEach(process -> process.destroyForcibly().onExit().join());
@@ -194,13 +204,17 @@ public final class ApacheKafka implements AutoCloseable {
         nodes.forEach(this::awaitListener);
     }
 
-    private void format(int node) {
+    private void writeSettings(int node) {
         try {
             Files.createDirectories(options.directory);
             Files.write(file(node, ".properties"), settings(node));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private void format(int node) {
+        writeSettings(node);
         String config = file(node, ".properties").toString();
         Process tool = run(node, command("kafka.tools.StorageTool", "format", "-t", clusterId, "-c", config));
         awaitEnd(node, tool);

@@ -63,7 +63,12 @@ final class SecuredSourceIT {
                 assertCopies(source, broker, name);
             }
 
-            changePassword(kafka, source, broker);
+            setScramPassword(source, SECRET + "Second");
+            followPassword(kafka, source, broker, SCRAM, "scram", "plain");
+            kafka.stop(1);
+            kafka.setPlainPassword(USER, SECRET + "Second");
+            kafka.restart(1);
+            followPassword(kafka, source, broker, PLAIN, "plain", "scram");
             refuseBadLinks(kafka, broker);
 
             for (String command : List.of("mirror list", "mirror describe scram", "doctor", "cluster broker 1")) {
@@ -90,17 +95,24 @@ final class SecuredSourceIT {
                 .start();
     }
 
-    private void changePassword(ApacheKafka kafka, KafkaClients source, SecuredForkedBroker broker) throws IOException {
-        setScramPassword(source, SECRET + "Second");
+    /** Kafka has changed the password of one link, and the other link continues. */
+    private void followPassword(
+            ApacheKafka kafka,
+            KafkaClients source,
+            SecuredForkedBroker broker,
+            String mechanism,
+            String link,
+            String other)
+            throws IOException {
         Supplier<String> problem =
-                () -> broker.admin().admin().mirrors().describe("scram").problem();
+                () -> broker.admin().admin().mirrors().describe(link).problem();
         String refusal = eventually("the refused login").until(problem::get, text -> text.contains("login"));
         responses.append(refusal);
-        print("after a change of the password: %s", refusal);
-        assertCopies(source, broker, "plain");
+        print("after a change of the password of %s: %s", mechanism, refusal);
+        assertCopies(source, broker, other);
 
-        writeSource(kafka, "scram", SCRAM, SECRET + "Second");
-        assertCopies(source, broker, "scram");
+        writeSource(kafka, link, mechanism, SECRET + "Second");
+        assertCopies(source, broker, link);
         eventually("the end of the problem").until(problem::get, String::isEmpty);
     }
 
@@ -113,13 +125,10 @@ final class SecuredSourceIT {
         writeSource(kafka, "malformed", PLAIN, "a\" " + SECRET + "Stray \"b");
         assertRefused("a malformed file", create(broker, administrator, "bad", "malformed"), "malformed.properties");
 
-        writeSource(kafka, "../x", PLAIN, SECRET + "First");
+        writeSource(kafka, "../x", PLAIN, SECRET + "Second");
         assertRefused("--source ../x", create(broker, administrator, "bad", "../x"), "name");
 
         SecuredForkedBroker.Login user = broker.user("bob", Access.Method.PASSWORD);
-        // With this permission the client gets as far as the creation.
-        var monitor = new Access.Rule(false, "user:bob", "", Access.Kind.CLUSTER, "", false, Access.Operation.MONITOR);
-        broker.admin().access().addRules(List.of(monitor));
         assertRefused("another user", create(broker, user, "bad", "plain"), "Only administrators");
         assertThat(broker.admin().admin().mirrors().list()).hasSize(2);
     }
