@@ -72,8 +72,9 @@ final class KafkaHistoryIT {
         print(
                 "%d topics copied in %.1f s; a consumer reads the same %,d records in both clusters",
                 topics.size(), seconds, records);
-        // kafkajs has no other codecs.
-        for (String topic : List.of("history-gzip", "history-stamped", "history-copier", "history-aborted")) {
+        // kafkajs has no other codec than gzip.
+        for (String kind : List.of("gzip", "stamped", "compacted", "trimmed", "copier", "aborted")) {
+            String topic = "history-" + kind;
             int count = source.content(topic).size();
             assertThat(kafkajs(migration.target(), topic, count)).isEqualTo(kafkajs(source, topic, count));
         }
@@ -182,7 +183,7 @@ final class KafkaHistoryIT {
         source.write(
                 RECORDS,
                 i -> new ProducerRecord<>(topic, "k" + random.nextInt(RECORDS), i % 10 == 0 ? null : "v" + i),
-                "compression.type=lz4");
+                "compression.type=gzip");
         AtomicInteger fillers = new AtomicInteger();
         eventually("Kafka's compaction").pollInterval(Duration.ofSeconds(1)).until(() -> {
             // Only an append ends a segment.
