@@ -74,6 +74,9 @@ if point 9 "Formats"; then
   released="$(.ci/released deploy c6585493)" &&
     tests $IT MirrorFormatsIT -Dmillrace.other-lib="$released/deploy/target/lib"
   verdict $? "directories of c6585493 open, and return to it until the upgrade is finalized"
+  first="$(.ci/released deploy 8d24c89)" &&
+    tests $IT ReleasedReadersIT -Dmillrace.released-libs="$first/deploy/target/lib,$released/deploy/target/lib"
+  verdict $? "the clients of 8d24c89 and c6585493 read a mirror to its end, also if its last records were erased"
 fi
 if point 10 "Speed, beside MirrorMaker 2"; then
   MILLRACE_JVM_PROFILE=service tests $IT MirrorSpeedIT
@@ -81,13 +84,13 @@ if point 10 "Speed, beside MirrorMaker 2"; then
 fi
 if point 11 "The move from the page for Kafka's users"; then
   tests $IT MovePageIT
-  verdict $? "a plain group and Kafka Streams lose and repeat nothing"
+  verdict $? "a plain group and Kafka Streams lose and repeat nothing, and the way back loses nothing"
 fi
 if point 12 "The models"; then
   tests replication MirrorModelTest -Dmillrace.seeds=$((SIZE * 5)) &&
     tests broker-node/mirror CopyModelTest -Dmillrace.seeds=$((SIZE * 5))
   verdict $? "the invariants of the shard and of the copy hold in $((SIZE * 5)) seeds"
-  tests replication MirrorRulesTest -Pfull
-  verdict $? "a seed fails without each rule of the shard"
+  tests replication MirrorRulesTest -Pfull && tests broker-node/mirror CopyRulesTest -Pfull
+  verdict $? "a seed fails without each rule of the shard and of the copy"
 fi
 finish
