@@ -75,7 +75,8 @@ final class DeliveryMemoryTest {
             assertThat(next.record().value()).hasSize(bytes);
         }
         assertThat(peak.get()).isBetween((long) bytes + 1, 6L << 20);
-        assertThat(used(Lane.SOCKET)).isZero();
+        // Memory that was granted and not needed is released after the last delivery.
+        await().untilAsserted(() -> assertThat(used(Lane.SOCKET)).isZero());
     }
 
     @Test
