@@ -39,7 +39,7 @@ class HeldMessageTest {
         String topic = millrace.topic("jobs", 1);
         client.admin()
                 .alterTopicConfig(
-                        topic, Map.of("retention.millis", "10000", "retain.unconsumed.millis", "3600000"), Set.of());
+                        topic, Map.of("retention.millis", "600000", "retain.unconsumed.millis", "3600000"), Set.of());
         String queue = millrace.name("work");
         client.queues().create(queue, topic, true, QueueSettings.DEFAULT);
         try (Producer producer = client.newProducer()) {
@@ -60,7 +60,7 @@ class HeldMessageTest {
         }
         assertThat(partition(client, topic).bytes()).isGreaterThan(MESSAGES * 90L);
 
-        millrace.clock().advance(Duration.ofMinutes(2));
+        millrace.clock().advance(Duration.ofMinutes(20));
         await().atMost(Duration.ofSeconds(30))
                 .untilAsserted(
                         () -> assertThat(partition(client, topic).bytes()).isLessThan(1_000));

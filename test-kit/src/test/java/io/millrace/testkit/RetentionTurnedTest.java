@@ -65,18 +65,18 @@ class RetentionTurnedTest {
     @Test
     void nothingThatIsOlderThanItsLimitCanBeRead(Sandbox millrace, MillraceClient client) {
         String orders = millrace.topic("orders", 1);
-        client.admin().alterTopicConfig(orders, Map.of("retention.millis", "10000"), Set.of());
+        client.admin().alterTopicConfig(orders, Map.of("retention.millis", "600000"), Set.of());
         send(client, orders, "old", "older");
-        millrace.clock().advance(Duration.ofSeconds(7));
+        millrace.clock().advance(Duration.ofMinutes(7));
         send(client, orders, "young");
         assertThat(values(client, orders)).containsExactly("old", "older", "young");
         Instant oldest =
                 Objects.requireNonNull(partition(client, orders).retention().oldest());
-        assertThat(partition(client, orders).retention().expires()).isEqualTo(oldest.plusSeconds(10));
+        assertThat(partition(client, orders).retention().expires()).isEqualTo(oldest.plusSeconds(600));
 
-        millrace.clock().advance(Duration.ofSeconds(4));
+        millrace.clock().advance(Duration.ofMinutes(4));
         assertThat(values(client, orders)).containsExactly("young");
-        millrace.clock().advance(Duration.ofSeconds(10));
+        millrace.clock().advance(Duration.ofMinutes(10));
         assertThat(partition(client, orders)).satisfies(empty -> {
             assertThat(empty.logStart()).isEqualTo(3);
             assertThat(empty.bytes()).isZero();
@@ -117,13 +117,13 @@ class RetentionTurnedTest {
         String orders = millrace.topic("orders", 1);
         String billing = millrace.name("billing");
         TopicPartition only = new TopicPartition(orders, 0);
-        client.admin().alterTopicConfig(orders, Map.of("retention.millis", "10000"), Set.of());
+        client.admin().alterTopicConfig(orders, Map.of("retention.millis", "600000"), Set.of());
         send(client, orders, "a", "b", "c");
         ClaimedPosition first = Objects.requireNonNull(client.positions()
                 .claim(billing, List.of(only), StartAt.start())
                 .get(only));
         client.positions().commit(billing, Map.of(only, Positions.Commit.at(1, first.ownerEpoch())));
-        millrace.clock().advance(Duration.ofSeconds(11));
+        millrace.clock().advance(Duration.ofMinutes(11));
 
         assertThat(client.positions().claim(billing, List.of(only), StartAt.start()))
                 .hasEntrySatisfying(only, claimed -> {
@@ -144,7 +144,7 @@ class RetentionTurnedTest {
         String billing = millrace.name("billing");
         client.admin()
                 .alterTopicConfig(
-                        orders, Map.of("retention.millis", "10000", "retain.unconsumed.millis", "3600000"), Set.of());
+                        orders, Map.of("retention.millis", "600000", "retain.unconsumed.millis", "3600000"), Set.of());
         send(client, orders, "a");
         client.positions().claim(billing, List.of(new TopicPartition(orders, 0)), StartAt.start());
         millrace.clock().advance(Duration.ofMinutes(30));
@@ -156,7 +156,7 @@ class RetentionTurnedTest {
                 .orElseThrow()
                 .id();
         assertThat(kept.retention().pins()).containsExactly(new PartitionDescription.Pin(id, 0));
-        millrace.clock().advance(Duration.ofMinutes(31));
+        millrace.clock().advance(Duration.ofMinutes(41));
         assertThat(values(client, orders)).as("the bound").isEmpty();
     }
 }
