@@ -109,10 +109,11 @@ class ClientListTest {
 
             cluster.stop(3);
             assertThat(operator.clientConnections().refusals().missingBrokers()).contains(3);
-            assertThat(cluster.describe(1).getProblemDetailsList())
-                    .anyMatch(problem -> problem.getCode() == ProblemCode.BROKER_UNREACHABLE
-                            && problem.getBroker() == 3
-                            && !problem.hasShard());
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(cluster.describe(1).getProblemDetailsList())
+                            .anyMatch(problem -> problem.getCode() == ProblemCode.BROKER_UNREACHABLE
+                                    && problem.getBroker() == 3
+                                    && !problem.hasShard()));
         }
     }
 

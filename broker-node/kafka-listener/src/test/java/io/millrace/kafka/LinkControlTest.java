@@ -114,7 +114,7 @@ class LinkControlTest {
                 MillraceClient client = connect(lost)) {
             client.admin().mirrors().create(LINK);
             awaitLogEnd(client.admin().mirrors(), 3);
-            soon().until(() -> client.admin().backups().status().state() == Backups.State.ACTIVE);
+            awaitRepository(client);
             client.admin().backups().create();
 
             restore(client, Restore.topic("orders", "copy"));
@@ -125,6 +125,7 @@ class LinkControlTest {
         try (TestBroker restored = TestBroker.start(directory.resolve("restored"), settings);
                 MillraceClient client = connect(restored)) {
             Mirrors mirrors = client.admin().mirrors();
+            awaitRepository(client);
             restore(client, Restore.cluster());
             assertThat(mirrors.describe("old").link().paused()).isTrue();
             assertThatThrownBy(() -> send(client, 1)).hasMessageContaining("mirror");
@@ -219,6 +220,10 @@ class LinkControlTest {
             assertThat(topic.partitions()).as("%s", topic).isNotEmpty();
             assertThat(topic.partitions().get(0).logEnd()).as("%s", topic).hasValue(end);
         });
+    }
+
+    private static void awaitRepository(MillraceClient client) {
+        soon().until(() -> client.admin().backups().status().state() == Backups.State.ACTIVE);
     }
 
     private static void restore(MillraceClient client, Restore restore) {

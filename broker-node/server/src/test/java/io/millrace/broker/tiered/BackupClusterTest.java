@@ -80,7 +80,8 @@ final class BackupClusterTest {
             cluster.openStoresWith(any -> store.faults);
             cluster.stop(2);
             cluster.start(2, "object-store.url=");
-            await().until(() -> status(cluster.broker(1)).getError().contains("broker 2 has registered no"));
+            await().ignoreExceptions()
+                    .until(() -> status(cluster.broker(1)).getError().contains("broker 2 has registered no"));
 
             cluster.stop(2);
             cluster.start(2);

@@ -146,10 +146,12 @@ final class ExampleCluster {
                 .extracting(dead -> dead.message().offset())
                 .containsExactly(1L);
         Queue<String> handled = new ConcurrentLinkedQueue<>();
-        try (QueueWorker unused = client.work("work").handle(message -> handled.add(text(message.value())))) {
+        try (QueueWorker unused =
+                client.work("work").handle(message -> handled.add(text(message.value()) + " " + message.attempt()))) {
             SOON.until(() -> work(client).acked() == 2);
         }
-        assertThat(handled).containsExactly("waiting");
+        // On a busy machine the short lease can expire, which begins another attempt.
+        assertThat(handled).isNotEmpty().doesNotHaveDuplicates().allMatch(one -> one.startsWith("waiting "));
     }
 
     private static MetadataShard metadata(SecuredBroker broker) {

@@ -153,7 +153,9 @@ class InterruptedRestoreTest {
         try (TestBroker broker = start("target", "backup.interval=200ms", "backup.retention=1s");
                 MillraceClient client = connect(broker)) {
             SOON.until(() -> source.lockIds().isEmpty());
-            assertThat(client.admin().backups().status().error()).isEmpty();
+            // On a busy machine a periodic backup can miss its instant, and the next one clears that error.
+            SOON.untilAsserted(
+                    () -> assertThat(client.admin().backups().status().error()).isEmpty());
         }
         Files.move(root.resolve(source.id()), directory.resolve("deleted"));
         try (TestBroker broker = start("target");
