@@ -1,6 +1,7 @@
 package io.millrace.time;
 
 import java.time.InstantSource;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.locks.Condition;
@@ -17,6 +18,14 @@ public interface Time extends InstantSource {
 
     /** Returns an executor that runs tasks when they are due by this time. After its shutdown it discards new tasks. */
     ScheduledExecutorService timers(int threads, ThreadFactory factory);
+
+    /**
+     * Returns an executor that passes tasks to {@code pool}. A test that advances this time waits for these tasks, so
+     * that no lease expires merely because one of them was in progress.
+     */
+    default Executor awaited(Executor pool) {
+        return pool;
+    }
 
     /**
      * Waits on a condition, as {@link Condition#awaitNanos} does, until it is signalled or {@code nanos} of this time

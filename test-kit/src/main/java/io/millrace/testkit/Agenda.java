@@ -20,10 +20,10 @@ final class Agenda {
     @GuardedBy("lock")
     private long made;
 
-    Appointment add(long nowNanos, long aheadNanos, Runnable event) {
+    Appointment add(long nowNanos, long aheadNanos, boolean isOfClient, Runnable event) {
         lock.lock();
         try {
-            Appointment added = new Appointment(nowNanos + aheadNanos, made++, aheadNanos, event);
+            Appointment added = new Appointment(nowNanos + aheadNanos, made++, aheadNanos, isOfClient, event);
             all.add(added);
             changed.signalAll();
             return added;
@@ -41,12 +41,24 @@ final class Agenda {
         }
     }
 
-    /** Removes and returns the first event if it is due. */
+    /**
+     * Removes and returns the first event that is due. Clients go first: after a leap, the broker must have their pings
+     * before it grants a lease, because a worker times the lease from its last ping.
+     */
     @Nullable
     Appointment takeDue(long nowNanos) {
         lock.lock();
         try {
-            return !all.isEmpty() && all.first().dueNanos() <= nowNanos ? all.pollFirst() : null;
+            if (all.isEmpty() || all.first().dueNanos() > nowNanos) {
+                return null;
+            }
+            Appointment next = all.stream()
+                    .takeWhile(each -> each.dueNanos() <= nowNanos)
+                    .filter(Appointment::isOfClient)
+                    .findFirst()
+                    .orElse(all.first());
+            all.remove(next);
+            return next;
         } finally {
             lock.unlock();
         }

@@ -4,6 +4,7 @@ import io.millrace.time.Time;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
@@ -51,12 +52,17 @@ final class ClientTime implements Time {
 
     @Override
     public ScheduledExecutorService timers(int threads, ThreadFactory factory) {
-        TurnedTimers made = clock.turned(threads, factory);
+        TurnedTimers made = clock.turned(threads, factory, true);
         timers.add(made);
         if (isStopped) {
             made.shutdownNow();
         }
         return made;
+    }
+
+    @Override
+    public Executor awaited(Executor pool) {
+        return clock.awaited(pool);
     }
 
     @Override

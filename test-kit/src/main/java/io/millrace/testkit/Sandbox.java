@@ -118,7 +118,8 @@ public final class Sandbox implements AutoCloseable {
 
     /**
      * Simulates a hung process: the client stops sending group heartbeats. To trigger a rebalance, call
-     * {@link TestClock#advance} with the session timeout, which is 10 s by default.
+     * {@link TestClock#advance} with the session timeout, which is 10 s by default. Cover a longer timeout in
+     * steps of 10 s.
      */
     public synchronized void hang(MillraceClient one) {
         for (Guest guest : guests) {

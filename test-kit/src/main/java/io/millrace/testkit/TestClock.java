@@ -4,6 +4,7 @@ import io.millrace.time.Time;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -54,8 +55,9 @@ public final class TestClock implements Time {
 
     /**
      * Advances the clock. Timers fire in order, each at its scheduled time, so a hung member loses its partitions while
-     * a healthy one sends its heartbeats on time. Returns when all resulting activity has finished, but waits at most a
-     * few seconds for a running handler.
+     * a healthy one sends its heartbeats on time. The activity that follows from a timer finishes before the clock moves
+     * on, and before this method returns. It waits at most a few seconds for a running handler; a queue handler that
+     * takes longer can lose its lease.
      *
      * <p>Over long durations the clock advances in growing steps, and timers that repeat every few seconds fire once
      * per step.
@@ -70,16 +72,20 @@ public final class TestClock implements Time {
             long begin = nanos();
             long end = Math.addExact(begin, by.toNanos());
             stir.rest(Thread.currentThread()); // the caller may be a handler
-            stir.awaitCalm(patience);
-            while (nanos() < end) {
-                turnTo(agenda.nextStop(nanos(), end, (nanos() - begin) / LEAP_PART));
+            stir.awaitCalm(patience, this::runDue);
+            long stop;
+            do {
+                stop = agenda.nextStop(nanos(), end, (nanos() - begin) / LEAP_PART);
+                turnTo(stop);
                 for (Appointment due = agenda.takeDue(nanos()); due != null; due = agenda.takeDue(nanos())) {
                     due.event().run();
                     stir.awaitHeard(patience);
                     patience = renewed(patience);
                 }
-            }
-            stir.awaitCalm(patience);
+                // The next leap may be longer than the lease of a message that was just delivered.
+                stir.awaitCalm(patience, this::runDue);
+                patience = renewed(patience);
+            } while (stop < end);
         } finally {
             turning.unlock();
             agenda.turned();
@@ -106,15 +112,19 @@ public final class TestClock implements Time {
                 agenda.awaitDue(this::nanos);
                 turning.lockInterruptibly();
                 try {
-                    for (Appointment due = agenda.takeDue(nanos()); due != null; due = agenda.takeDue(nanos())) {
-                        due.event().run();
-                    }
+                    runDue();
                 } finally {
                     turning.unlock();
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    private void runDue() {
+        for (Appointment due = agenda.takeDue(nanos()); due != null; due = agenda.takeDue(nanos())) {
+            due.event().run();
         }
     }
 
@@ -134,11 +144,16 @@ public final class TestClock implements Time {
 
     @Override
     public ScheduledExecutorService timers(int threads, ThreadFactory factory) {
-        return turned(threads, factory);
+        return turned(threads, factory, false);
     }
 
-    TurnedTimers turned(int threads, ThreadFactory factory) {
-        return stir.watch(new TurnedTimers(threads, factory, agenda, this::nanos));
+    TurnedTimers turned(int threads, ThreadFactory factory, boolean isOfClient) {
+        return stir.watch(new TurnedTimers(threads, factory, isOfClient, agenda, this::nanos));
+    }
+
+    @Override
+    public Executor awaited(Executor pool) {
+        return task -> stir.execute(pool, task);
     }
 
     @Override
@@ -146,7 +161,7 @@ public final class TestClock implements Time {
     public void await(ReentrantLock lock, Condition signal, long nanos) throws InterruptedException {
         Thread waiting = Thread.currentThread();
         Appointment end =
-                nanos == Long.MAX_VALUE ? null : agenda.add(nanos(), nanos, () -> wake(waiting, lock, signal));
+                nanos == Long.MAX_VALUE ? null : agenda.add(nanos(), nanos, false, () -> wake(waiting, lock, signal));
         stir.rest(waiting);
         try {
             signal.await();

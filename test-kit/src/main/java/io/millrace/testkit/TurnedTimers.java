@@ -20,13 +20,15 @@ import java.util.function.LongSupplier;
 final class TurnedTimers extends AbstractExecutorService implements ScheduledExecutorService {
     private final Agenda agenda;
     private final LongSupplier nanos;
+    private final boolean isOfClient;
     private final ThreadPoolExecutor threads;
     private final AtomicLong given = new AtomicLong();
     private final AtomicLong done = new AtomicLong();
 
-    TurnedTimers(int threads, ThreadFactory factory, Agenda agenda, LongSupplier nanos) {
+    TurnedTimers(int threads, ThreadFactory factory, boolean isOfClient, Agenda agenda, LongSupplier nanos) {
         this.agenda = agenda;
         this.nanos = nanos;
+        this.isOfClient = isOfClient;
         this.threads = new ThreadPoolExecutor(
                 threads,
                 threads,
@@ -46,6 +48,11 @@ final class TurnedTimers extends AbstractExecutorService implements ScheduledExe
         return done.get();
     }
 
+    /** Returns a number that rises whenever a task is submitted or ends. */
+    long activity() {
+        return given.get() + done.get();
+    }
+
     boolean isBusy() {
         return done.get() != given.get() && !threads.isShutdown();
     }
@@ -63,7 +70,7 @@ final class TurnedTimers extends AbstractExecutorService implements ScheduledExe
     }
 
     Appointment appoint(long aheadNanos, Runnable task) {
-        return agenda.add(nanos(), Math.max(0, aheadNanos), () -> execute(task));
+        return agenda.add(nanos(), Math.max(0, aheadNanos), isOfClient, () -> execute(task));
     }
 
     void cancel(Appointment appointment) {

@@ -197,8 +197,7 @@ class QueueOrdersTest {
     void whatIsPublishedForLaterIsCancelledOrMoved(Sandbox millrace, MillraceClient client) {
         String topic = millrace.topic("jobs", 1);
         String queue = millrace.name("work");
-        // The clock goes on while a message is handled: its lease must not be over by then.
-        client.queues().create(queue, topic, true, FAST.withLease(Duration.ofHours(12)));
+        client.queues().create(queue, topic, true, FAST);
         try (Producer producer = client.newProducer()) {
             for (int n = 0; n < 4; n++) {
                 producer.send(ProducerRecord.of(topic, String.valueOf(n).getBytes(UTF_8))

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -68,6 +69,35 @@ class TestClockTest {
         clock.advance(Duration.ofDays(30));
         assertThat(done).containsExactly("after a day 86400", "after ten days 864000");
         assertThat(signs).hasValueBetween(50, 300);
+    }
+
+    @Test
+    void afterALeapTheTimersOfClientsFireFirst() {
+        ScheduledExecutorService client = new ClientTime(clock).timers(1, Thread::new);
+        after(Duration.ofHours(1), one, () -> {
+            after(Duration.ofSeconds(20), one, () -> done.add("lease"));
+            after(Duration.ofSeconds(30), client, () -> done.add("ping"));
+        });
+        clock.advance(Duration.ofHours(2));
+        client.shutdownNow();
+        assertThat(done).containsExactly("ping", "lease");
+    }
+
+    /** The task stands for a handler, and the timer for the pings of its worker. */
+    @Test
+    void waitsForTasksOfPoolsAndRunsTimersMeanwhile() {
+        long begin = clock.nanos();
+        after(
+                Duration.ofHours(1),
+                one,
+                () -> clock.awaited(task -> new Thread(task).start()).execute(() -> {
+                    CompletableFuture<Boolean> ping = new CompletableFuture<>();
+                    after(Duration.ofMillis(100), other, () -> ping.complete(true));
+                    ping.join();
+                    done.add("after " + TimeUnit.NANOSECONDS.toMinutes(clock.nanos() - begin) + " minutes");
+                }));
+        clock.advance(Duration.ofHours(2));
+        assertThat(done).containsExactly("after 60 minutes");
     }
 
     /** Each takes less than the clock waits for at most, and all of them more. */

@@ -12,6 +12,9 @@ import io.millrace.client.GroupDescription;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueDescription;
+import io.millrace.client.QueueSettings;
+import io.millrace.client.QueueWorker;
 import io.millrace.client.Subscription;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.PublishRecord;
@@ -22,6 +25,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -55,17 +60,34 @@ class TurnedTimeTest {
         String orders = millrace.topic("orders", 4);
         String billing = millrace.name("billing");
         MillraceClient other = millrace.connect(ClientConfig.of(millrace.bootstrap()));
+        MillraceClient patient = millrace.connect(ClientConfig.of(millrace.bootstrap()));
         try (Subscription mine =
                 millrace.client().subscribe(orders).group(billing).handle(this::handle)) {
             Subscription theirs = other.subscribe(orders).group(billing).handle(record -> {});
-            await().until(() -> owners(millrace, billing) == 2);
+            // The clock also runs by itself, so only a long session is certain not to have ended yet.
+            var unused = patient.subscribe(orders)
+                    .group(billing)
+                    .sessionTimeout(Duration.ofSeconds(60))
+                    .handle(record -> {});
+            await().atMost(Jobs.SOON).until(() -> owners(millrace, billing) == 3);
             millrace.hang(other);
-            millrace.clock().advance(Duration.ofSeconds(8));
-            assertThat(owners(millrace, billing)).isEqualTo(2);
-            millrace.clock().advance(Duration.ofSeconds(4));
-            assertThat(owners(millrace, billing)).isEqualTo(1);
+            millrace.hang(patient);
+            millrace.clock().advance(Duration.ofSeconds(12));
+            assertThat(members(millrace.client(), billing)).hasSize(2);
+            advanceInSteps(millrace, 4);
+            assertThat(members(millrace.client(), billing)).hasSize(2);
+            advanceInSteps(millrace, 3);
+            assertThat(members(millrace.client(), billing)).hasSize(1);
+            await().atMost(Jobs.SOON).until(() -> owners(millrace, billing) == 1);
             assertThat(mine.parked()).isEmpty();
             assertThat(theirs.parked()).isEmpty();
+        }
+    }
+
+    /** In a longer step the clock would leap, which the coordinator takes for a pause of its own process. */
+    private static void advanceInSteps(Sandbox millrace, int steps) {
+        for (int step = 0; step < steps; step++) {
+            millrace.clock().advance(Duration.ofSeconds(7));
         }
     }
 
@@ -116,6 +138,37 @@ class TurnedTimeTest {
             assertThat(subscription.parked())
                     .singleElement()
                     .satisfies(key -> assertThat(key.attempts()).isEqualTo(4));
+        }
+    }
+
+    /** The leaps of the clock are much longer than the lease by then. */
+    @Test
+    @SuppressWarnings("try")
+    void aMessageThatBecomesDueIsHandledBeforeTheClockMovesOn(Sandbox millrace, MillraceClient client) {
+        String topic = millrace.topic("jobs");
+        String queue = millrace.name("work");
+        Duration pause = Duration.ofSeconds(10);
+        client.queues()
+                .create(
+                        queue,
+                        topic,
+                        true,
+                        QueueSettings.DEFAULT.withRetries(QueueSettings.Backoff.FIXED, pause, pause));
+        try (Producer producer = client.newProducer()) {
+            producer.send(ProducerRecord.of(topic, new byte[1]).deliveredAfter(Duration.ofMinutes(30)))
+                    .join();
+        }
+        try (QueueWorker worker = client.work(queue).handle(message -> {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200)); // the work
+            handled.add("attempt " + message.attempt() + " after " + message.failures() + " failures");
+            if (message.attempt() == 1) {
+                throw new IllegalStateException("the bank is closed");
+            }
+        })) {
+            millrace.clock().advance(Duration.ofHours(1));
+            assertThat(handled).containsExactly("attempt 1 after 0 failures", "attempt 2 after 1 failures");
+            assertThat(Jobs.sum(client, queue, QueueDescription.Partition::acked))
+                    .isOne();
         }
     }
 

@@ -126,9 +126,7 @@ public final class Broker implements RunningBroker {
 
     /** Whether no record or command is waiting to be written. */
     public boolean isAtRest() {
-        return shards().shards().stream()
-                .map(Shard::stats)
-                .allMatch(stats -> stats.queuedRequests() == 0 && stats.entriesInFlight() == 0);
+        return shards().shards().stream().allMatch(Shard::isAtRest);
     }
 
     @Override

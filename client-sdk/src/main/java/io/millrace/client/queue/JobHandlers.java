@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -25,7 +25,7 @@ final class JobHandlers {
 
     private final JobSettings settings;
     private final JobHandler handler;
-    private final ExecutorService threads;
+    private final Executor threads;
     private final LongSupplier nanos;
     private final Done done;
     private final Deque<HeldJob> waiting = new ArrayDeque<>();
@@ -42,7 +42,7 @@ final class JobHandlers {
     }
 
     /** @param threads has one thread for each concurrent handler */
-    JobHandlers(JobSettings settings, JobHandler handler, ExecutorService threads, LongSupplier nanos, Done done) {
+    JobHandlers(JobSettings settings, JobHandler handler, Executor threads, LongSupplier nanos, Done done) {
         this.settings = settings;
         this.handler = handler;
         this.threads = threads;

@@ -114,7 +114,7 @@ public final class JobLoop {
         this.time = time;
         this.machineNanos = machineNanos;
         this.handlerThreads = handlerThreads;
-        this.handlers = new JobHandlers(settings, handler, handlerThreads, machineNanos, this::handled);
+        this.handlers = new JobHandlers(settings, handler, time.awaited(handlerThreads), machineNanos, this::handled);
         byte[] id = new byte[16];
         random.nextBytes(id);
         this.session = ByteString.copyFrom(id);

@@ -577,6 +577,12 @@ public final class Shard implements AutoCloseable {
                 files.rewriter().damagedFiles());
     }
 
+    /** See {@link ShardWriter#isAtRest}. */
+    public boolean isAtRest() {
+        ShardWriter started = writer;
+        return started == null || started.isAtRest();
+    }
+
     /**
      * Returns the contents of this replica's partitions at the entry of a {@link ShardCommand.TakeSums}. The future
      * completes once that entry is applied here: later on a replica that lags, and never on one that was restarted

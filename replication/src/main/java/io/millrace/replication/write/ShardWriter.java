@@ -172,6 +172,12 @@ public final class ShardWriter {
         return entriesInFlight;
     }
 
+    /** Returns whether all requests that were queued before this call are answered, or the writer has ended. */
+    public boolean isAtRest() {
+        // In the order in which a request moves. While it is proposed or answered, neither count includes it.
+        return (queue.size() == 0 && !turn.isLocked() && entriesInFlight == 0 && !turn.isLocked()) || !thread.isAlive();
+    }
+
     /**
      * Returns the last applied entry: an index view that is opened from now on contains all entries up to it. Any
      * thread.

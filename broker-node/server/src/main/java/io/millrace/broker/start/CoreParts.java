@@ -123,7 +123,7 @@ public record CoreParts(
         ShardCommands toShards =
                 new ShardCommands(partitions, host.config().limits().groups(), role.leaders(), nanos);
         LocalShards localShards = localShards(host.changes(), shards);
-        RecordLoader loader = new RecordLoader(admission, readers);
+        RecordLoader loader = new RecordLoader(admission, environment.time().awaited(readers));
         QueueDispatch dispatch = QueueDispatch.start(
                 partitions, new CoordinatorThread(queueThread, environment.time(), nanos), localShards, loader);
         PartitionReconciler reconciler = new PartitionReconciler(
