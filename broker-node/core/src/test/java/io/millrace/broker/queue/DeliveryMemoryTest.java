@@ -10,12 +10,14 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.queue.QueueRig.Hands;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.Reservation;
+import io.millrace.broker.queue.worker.Settling;
 import io.millrace.record.Compression;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -76,6 +78,28 @@ final class DeliveryMemoryTest {
         }
         assertThat(peak.get()).isBetween((long) bytes + 1, 6L << 20);
         // Memory that was granted and not needed is released after the last delivery.
+        await().untilAsserted(() -> assertThat(used(Lane.SOCKET)).isZero());
+    }
+
+    /** The worker reads during a task of the queue, whose turn then finds free memory before it learns of the grant. */
+    @Test
+    void memoryThatArrivesTooLateIsReleasedAfterTheDelivery() throws InterruptedException {
+        appendLarge(5);
+        Hands worker = rig.worker().credit(5);
+        await().until(() -> worker.unread() == 4 && rig.explain().get(0).waiting() == 1);
+        long messageBytes = used(Lane.SOCKET) / 4;
+        AtomicLong usedAtDelivery = new AtomicLong();
+        rig.onDelivery = () -> usedAtDelivery.set(used(Lane.SOCKET));
+
+        CountDownLatch read = new CountDownLatch(1);
+        worker.session.settle(List.of(Settling.of(Kind.ACK, 0, 0, 1, 0)), results -> {
+            worker.readAll();
+            read.countDown();
+        });
+        read.await();
+
+        assertThat(worker.next().record().offset()).isEqualTo(4);
+        assertThat(usedAtDelivery).hasValue(2 * messageBytes);
         await().untilAsserted(() -> assertThat(used(Lane.SOCKET)).isZero());
     }
 

@@ -339,6 +339,13 @@ final class QueueRig implements AutoCloseable {
             return next;
         }
 
+        /** Reads the deliveries that have arrived, without waiting. */
+        void readAll() {
+            for (Delivery next = got.poll(); next != null; next = got.poll()) {
+                next.memory().close();
+            }
+        }
+
         /** Answers when the broker has. */
         CompletableFuture<List<Settled>> settle(Kind kind, Delivery delivery, long delayMillis) {
             CompletableFuture<List<Settled>> answer = new CompletableFuture<>();
