@@ -35,6 +35,9 @@ final class LinkCopy implements AutoCloseable {
     private static final int HALF_BYTES = 16 << 20;
     private static final int MAX_RESPONSE_BYTES = 4 << 20;
 
+    /** Of a larger fetch, a Millrace source reads only a random part. */
+    static final int MAX_FETCH_PARTITIONS = 10_000;
+
     /** Far below the queue of a shard's writer, which the link shares with producers. */
     private static final int MAX_SENT_BATCHES = 4_000;
 
@@ -164,9 +167,20 @@ final class LinkCopy implements AutoCloseable {
         boolean hasRoom = heldBytes < HALF_BYTES;
         byBroker.forEach((broker, led) -> {
             if (!busyBrokers.contains(broker) && !check(source, broker, led) && hasRoom) {
-                fetch(source, broker, led, Math.min(MAX_RESPONSE_BYTES, HALF_BYTES / byBroker.size()));
+                fetch(source, broker, nextTurn(led), Math.min(MAX_RESPONSE_BYTES, HALF_BYTES / byBroker.size()));
             }
         });
+    }
+
+    /** Returns the partitions for one fetch. If there are too many, these move behind the others. */
+    private List<PartitionCopy> nextTurn(List<PartitionCopy> led) {
+        if (led.size() <= MAX_FETCH_PARTITIONS) {
+            return led;
+        }
+        List<PartitionCopy> turn = led.subList(0, MAX_FETCH_PARTITIONS);
+        turn.forEach(copies::remove);
+        copies.addAll(turn);
+        return turn;
     }
 
     /** Sends a request that must precede a fetch. False: none is needed. */

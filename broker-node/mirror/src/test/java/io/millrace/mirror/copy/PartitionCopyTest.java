@@ -44,6 +44,16 @@ class PartitionCopyTest {
     }
 
     @Test
+    void tooManyPartitionsForOneFetchTakeTurns() {
+        CopyRig wide = new CopyRig(new Random(1), LinkCopy.MAX_FETCH_PARTITIONS + 5);
+        wide.source.partitions.forEach(partition -> partition.broker = 1);
+        wide.run(Duration.ofMillis(150));
+
+        assertThat(wide.source.largestFetch).isEqualTo(LinkCopy.MAX_FETCH_PARTITIONS);
+        assertThat(wide.copies).allMatch(copy -> copy.progress().sourceEnd() == 0);
+    }
+
+    @Test
     void offsetsThatRetentionDeletedFirstAreCountedOnce() {
         source.produce(2);
         run();

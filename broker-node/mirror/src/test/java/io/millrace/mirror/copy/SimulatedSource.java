@@ -38,6 +38,7 @@ final class SimulatedSource implements SourceReader {
     int refusingBroker = -2;
 
     int maxResponseBytes = 400;
+    int largestFetch;
 
     SimulatedSource(Random random, int count) {
         this.random = random;
@@ -78,6 +79,7 @@ final class SimulatedSource implements SourceReader {
             int broker, List<FetchQuery> queries, int maxBytes, Duration wait) {
         int limit = Math.min(maxBytes, 1 + random.nextInt(maxResponseBytes));
         int[] used = {0};
+        largestFetch = Math.max(largestFetch, queries.size());
         return each(broker, queries, FetchQuery::target, query -> {
             Reply<Fetched> reply = of(query.target()).fetch(query.offset(), Math.max(0, limit - used[0]), used[0] == 0);
             if (reply instanceof Reply.Value<Fetched> found) {
