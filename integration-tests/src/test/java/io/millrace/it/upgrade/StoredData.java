@@ -9,6 +9,7 @@ import io.millrace.client.ConsumerRecord;
 import io.millrace.client.GroupPosition;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
+import io.millrace.client.OffsetOutOfRangeException;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
@@ -64,8 +65,13 @@ record StoredData(Map<String, Object> state) {
                     now -> now.acked() == 16 && now.dead() == 4);
             EVENTUALLY.until(() -> values(client, "mail-dead", 0).size() == 3);
         }
-        write(client, new TopicPartition("jobs", 0), FIRST_READY_JOB, DELAYED_JOB + 1);
-        client.queues().postpone("jobs", 0, DELAYED_JOB, Duration.ofDays(1));
+        write(client, new TopicPartition("jobs", 0), FIRST_READY_JOB, DELAYED_JOB);
+        try (Producer producer = client.newProducer()) {
+            producer.send(ProducerRecord.of("jobs", "later".getBytes(UTF_8)).deliveredAfter(Duration.ofDays(2))).join();
+        }
+        // In earlier releases, a follower that lags behind rejects the offset.
+        EVENTUALLY.ignoreExceptionsInstanceOf(OffsetOutOfRangeException.class).untilAsserted(() -> client.queues().postpone("jobs", 0, DELAYED_JOB, Duration.ofDays(1)));
+        EVENTUALLY.until(() -> client.queues().returned("jobs", 100).size() == 1);
         return new StoredData(state(client));
     }
 
