@@ -430,9 +430,10 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     @Override
     public void postponeMessage(PostponeMessageRequest request, StreamObserver<PostponeMessageResponse> responses) {
         Unary.answer(responses, errors, () -> {
-            if (remote.forward(
+            if (remote.forwardMessage(
                             request.getQueue(),
                             request.getPartition(),
+                            request.getOffset(),
                             QueueServiceGrpc.getPostponeMessageMethod(),
                             request)
                     .isEmpty()) {

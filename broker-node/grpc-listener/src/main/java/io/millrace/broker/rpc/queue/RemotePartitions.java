@@ -93,6 +93,19 @@ record RemotePartitions(Partitions partitions, @Nullable Forwarding forwarding, 
                         .map(broker -> call(broker, method, request));
     }
 
+    /** As {@link #forward}, and also if this broker's replica does not have the message yet. */
+    <Q, A> Optional<A> forwardMessage(
+            String queue, int partition, long offset, MethodDescriptor<Q, A> method, Q request) {
+        Topic topic = topic(queue);
+        if (topic == null || partition < 0 || partition >= topic.partitions().size()) {
+            return Optional.empty();
+        }
+        Shard replica = partitions.replica(Partitions.shardOf(topic, partition));
+        var status = replica == null ? null : replica.partition(Partitions.idOf(topic, partition));
+        int leader = status != null && offset < status.logEnd() ? Forwarding.HERE : leader(topic, partition);
+        return leader == Forwarding.HERE ? Optional.empty() : Optional.of(call(leader, method, request));
+    }
+
     /** Returns the partitions for which a request is made one by one; empty: this broker answers all of it. */
     private List<Integer> split(String queue, boolean namesPartition, int partition) {
         Topic topic = topic(queue);
