@@ -67,10 +67,13 @@ record StoredData(Map<String, Object> state) {
         }
         write(client, new TopicPartition("jobs", 0), FIRST_READY_JOB, DELAYED_JOB);
         try (Producer producer = client.newProducer()) {
-            producer.send(ProducerRecord.of("jobs", "later".getBytes(UTF_8)).deliveredAfter(Duration.ofDays(2))).join();
+            producer.send(ProducerRecord.of("jobs", "later".getBytes(UTF_8)).deliveredAfter(Duration.ofDays(2)))
+                    .join();
         }
         // In earlier releases, a follower that lags behind rejects the offset.
-        EVENTUALLY.ignoreExceptionsInstanceOf(OffsetOutOfRangeException.class).untilAsserted(() -> client.queues().postpone("jobs", 0, DELAYED_JOB, Duration.ofDays(1)));
+        EVENTUALLY
+                .ignoreExceptionsInstanceOf(OffsetOutOfRangeException.class)
+                .untilAsserted(() -> client.queues().postpone("jobs", 0, DELAYED_JOB, Duration.ofDays(1)));
         EVENTUALLY.until(() -> client.queues().returned("jobs", 100).size() == 1);
         return new StoredData(state(client));
     }
