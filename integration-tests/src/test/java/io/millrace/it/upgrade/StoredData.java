@@ -54,7 +54,7 @@ record StoredData(Map<String, Object> state) {
         commit(client, "billing");
 
         QueueSettings once = QueueSettings.DEFAULT.withMaxFailures(1);
-        client.queues().create("jobs", "jobs", true, once);
+        client.queues().create("jobs", "jobs", true, once.withKeyed(false));
         client.queues().create("mail", "mail", true, once.withDeadLetterTopic("mail-dead"));
         write(client, new TopicPartition("jobs", 0), 0, FIRST_READY_JOB);
         write(client, new TopicPartition("mail", 0), 0, 3);
