@@ -132,6 +132,37 @@ console() {
   awk '/^answers:/ { pages++; if ($4 >= 200) slow = 1 } END { exit slow || !pages }' "$OUT/again.txt"
 }
 
+# The archive's Java runtime has fewer modules than the JDK that runs the tests, and a missing one shows only on first use.
+link_and_s3() (
+  local work="$OUT/link" weed="$PWD/target/seaweedfs/bin/weed"
+  local keys=(AWS_ACCESS_KEY_ID=testkey AWS_SECRET_ACCESS_KEY=testsecret) plain=(env -i PATH=/usr/bin:/bin HOME="$OUT/link" MILLRACE_HEAP=384m)
+  [ -x "$weed" ] || { echo "  SeaweedFS is missing: .ci/install installs it"; exit 1; }
+  mkdir -p "$work"/{release,s3,sources} && tar -C "$work/release" --strip-components=1 -xzf deploy/target/release/millrace-*-linux-*.tar.gz && cd "$work" || exit 1
+  trap '[ $? = 0 ] || tail -n 15 ./*.log; kill -9 $(jobs -p); wait 2> /dev/null' EXIT
+  env -i "${keys[@]}" TMPDIR="$work" "$weed" server -dir=s3 -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.peers=none -master.telemetry=false \
+    -master.volumeSizeLimitMB=256 -volume.max=128 -volume.minFreeSpace=100MiB -filer.localSocket=filer.sock -s3 -s3.localSocket=s3.sock -s3.port.iceberg=0 \
+    -s3.port=7440 -s3.port.grpc=7441 -master.port=7442 -master.port.grpc=7443 -volume.port=7444 -volume.port.grpc=7445 -filer.port=7446 -filer.port.grpc=7447 > s3.log 2>&1 &
+  broker() { # NAME OPTION...
+    "${plain[@]}" "${keys[@]}" release/millrace broker --data "$1" --http-port 0 --ready-file "$1.ready" "${@:2}" > "$1.log" 2>&1 &
+    until [ -f "$1.ready" ]; do kill -0 $! 2> /dev/null || return 1; sleep 0.2; done
+  }
+  at_source() { "${plain[@]}" MILLRACE_DATA_DIRECTORY="$work/source" release/millrace "$@"; }
+  at_mirror() { "${plain[@]}" release/millrace "$@" --bootstrap 127.0.0.1:7460; }
+  echo "correct horse battery" > password
+  printf '%s\n' bootstrap.servers=localhost:7455 security.protocol=SASL_SSL ssl.truststore.type=PEM "ssl.truststore.location=$work/source/tls/ca.pem" sasl.mechanism=SCRAM-SHA-512 \
+    "sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username=\"mirror\" password=\"$(cat password)\";" > sources/old.properties
+  broker source --port 7450 --kafka-port 7455 --set security=on &&
+    at_source user create mirror --admin --password-file password && at_source topic create orders --partitions 1 &&
+    seq 1000 | at_source produce orders - --format lines --quiet && at_source topic alter orders --read-only || exit 1
+  # This server creates a bucket on the first write.
+  curl -fsS -o /dev/null --noproxy '*' --retry 120 --retry-delay 1 --retry-all-errors --aws-sigv4 aws:amz:us-east-1:s3 --user testkey:testsecret \
+    -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -T password http://127.0.0.1:7440/backups/first &&
+    broker mirror --port 7460 --set "mirror.sources=$work/sources" --set object-store.url=s3://backups/millrace --set object-store.endpoint=http://127.0.0.1:7440 &&
+    at_mirror mirror create old --source old --topics orders && at_mirror mirror promote old orders --wait 3m &&
+    at_mirror backup create && at_mirror backup restore --dry-run &&
+    [ "$(at_mirror consume orders --from start --quiet)" = "$(seq 1000)" ]
+)
+
 if wanted 1; then
   title "1. From the archive to a running cluster, by the documented commands"
   deploy/release.sh > "$OUT/release.txt" 2>&1 || tail -5 "$OUT/release.txt"
@@ -163,6 +194,13 @@ if wanted 4; then
   start_local && console
   verdict $? "the console works, and is quick"
   stop_local
+fi
+
+if wanted 5; then
+  title "5. From the archive: a link to a source with TLS and SCRAM, and a backup to S3"
+  [ -f "$(echo deploy/target/release/millrace-*-linux-*.tar.gz)" ] || deploy/release.sh --no-try > "$OUT/release.txt" 2>&1
+  link_and_s3 2>&1 | sed 's/^/  /'
+  verdict $? "1,000 records are mirrored, and their backup is verified"
 fi
 
 title "Result"
