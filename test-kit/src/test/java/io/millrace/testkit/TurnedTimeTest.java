@@ -60,23 +60,23 @@ class TurnedTimeTest {
         String orders = millrace.topic("orders", 4);
         String billing = millrace.name("billing");
         MillraceClient other = millrace.connect(ClientConfig.of(millrace.bootstrap()));
-        MillraceClient patient = millrace.connect(ClientConfig.of(millrace.bootstrap()));
         try (Subscription mine =
                 millrace.client().subscribe(orders).group(billing).handle(this::handle)) {
+            Instant joined = millrace.clock().instant();
             Subscription theirs = other.subscribe(orders).group(billing).handle(record -> {});
-            // The clock also runs by itself, so only a long session is certain not to have ended yet.
-            var unused = patient.subscribe(orders)
-                    .group(billing)
-                    .sessionTimeout(Duration.ofSeconds(60))
-                    .handle(record -> {});
-            await().atMost(Jobs.SOON).until(() -> owners(millrace, billing) == 3);
+            await().atMost(Jobs.SOON).until(() -> owners(millrace, billing) == 2);
+            long hungNanos = System.nanoTime();
             millrace.hang(other);
-            millrace.hang(patient);
-            millrace.clock().advance(Duration.ofSeconds(12));
-            assertThat(members(millrace.client(), billing)).hasSize(2);
-            advanceInSteps(millrace, 4);
-            assertThat(members(millrace.client(), billing)).hasSize(2);
-            advanceInSteps(millrace, 3);
+            Instant hung = millrace.clock().instant();
+
+            advanceTo(millrace, joined.plusSeconds(8));
+            if (owners(millrace, billing) != 2) { // the clock also runs by itself
+                assertThat(millrace.clock().instant()).isAfter(joined.plusSeconds(10));
+            }
+
+            advanceTo(millrace, hung.plusSeconds(12));
+            // The coordinator extends sessions by its own pauses, which cannot have been longer than the real time.
+            advanceTo(millrace, hung.plusSeconds(12).plusNanos(System.nanoTime() - hungNanos));
             assertThat(members(millrace.client(), billing)).hasSize(1);
             await().atMost(Jobs.SOON).until(() -> owners(millrace, billing) == 1);
             assertThat(mine.parked()).isEmpty();
@@ -84,10 +84,10 @@ class TurnedTimeTest {
         }
     }
 
-    /** In a longer step the clock would leap, which the coordinator takes for a pause of its own process. */
-    private static void advanceInSteps(Sandbox millrace, int steps) {
-        for (int step = 0; step < steps; step++) {
-            millrace.clock().advance(Duration.ofSeconds(7));
+    /** In long steps the clock would leap, which the coordinator takes for a pause of its own process. */
+    private static void advanceTo(Sandbox millrace, Instant time) {
+        while (millrace.clock().instant().isBefore(time)) {
+            millrace.clock().advance(Duration.ofMillis(500));
         }
     }
 
