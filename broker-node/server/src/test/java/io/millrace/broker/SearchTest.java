@@ -174,11 +174,7 @@ final class SearchTest {
     void followsUntilItsTimeLimitOrItsCancellation() {
         send(record("k", "old"));
         SearchBuilder search = client.search(topic).follow();
-        // On a busy machine the time can end before the first read.
-        List<ConsumerRecord> found = new ArrayList<>();
-        SearchProgress end = await().atMost(PATIENCE)
-                .pollInSameThread()
-                .until(() -> search.maxTime(Duration.ofMillis(50)).run(found::add), any -> !found.isEmpty());
+        SearchProgress end = search.maxTime(Duration.ofMillis(50)).run(record -> {});
         assertThat(end.state()).isEqualTo(State.TIME_LIMIT);
         send(record("k", "new"));
         assertThatThrownBy(() -> search.ranges(end.remaining())
