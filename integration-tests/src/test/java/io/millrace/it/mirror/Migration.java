@@ -93,6 +93,15 @@ final class Migration implements AutoCloseable {
                 mirrors().create(NewLink.of(name, SOURCE).topics(name + "*").groups(name + "*"));
     }
 
+    /** Pauses a link, and waits until the topic of its name falls behind: the copy stops only after the command. */
+    void pause(String link) {
+        millrace("mirror", "pause", link);
+        await(
+                "the pause of " + link,
+                () -> assertThat(mirrors().describe(link, link).behindMillis().orElse(0))
+                        .isGreaterThan(3_000));
+    }
+
     /** Waits until the mirror has the log starts and ends that the source has now. */
     void awaitCopied(String topic) {
         List<Long> starts = source.starts(topic);

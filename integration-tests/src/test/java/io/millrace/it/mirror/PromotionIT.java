@@ -84,10 +84,10 @@ final class PromotionIT {
         String name = "refusals";
         mirror(name);
 
-        var unused = migration.mirrors().pause(name);
+        migration.pause(name);
         source.write(name, 0, 30);
         assertRefused(name, "lag", "behind");
-        unused = migration.mirrors().resume(name);
+        var unused = migration.mirrors().resume(name);
         migration.awaitCopied(name);
 
         try (var producer = source.producer("linger.ms=50");

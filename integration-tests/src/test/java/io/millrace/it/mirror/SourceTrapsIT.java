@@ -172,7 +172,7 @@ final class SourceTrapsIT {
     }
 
     private static void whilePaused(String link, Runnable changes) {
-        migration.millrace("mirror", "pause", link);
+        migration.pause(link);
         changes.run();
         migration.millrace("mirror", "resume", link);
     }
