@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Shows that the model detects faults: without any one of these rules, a seed fails in the expected way. */
 @FullStage
 class CopyRulesTest {
-    private static final int MAX_SEEDS = 500;
+    private static final int MAX_SEEDS = 2_000;
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(
