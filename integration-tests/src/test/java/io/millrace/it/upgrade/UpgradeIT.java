@@ -92,6 +92,7 @@ class UpgradeIT {
                 System.out.printf(
                         "upgrade: formats %d, finalized %d%n",
                         admin.describeCluster().formats(), admin.finalizeFormats());
+                cluster.enableAllProtocols();
                 assertAll(features::useAll, () -> {
                     load.awaitProgress(RECOVERY);
                     System.out.printf(

@@ -38,6 +38,7 @@ final class UpgradedCluster implements AutoCloseable {
     private final List<Integer> kafkaPorts = FreePorts.take(CAPACITY);
     private final List<Integer> amqpPorts = FreePorts.take(CAPACITY);
     private final List<Integer> managementPorts = FreePorts.take(CAPACITY);
+    private boolean servesAllProtocols;
 
     UpgradedCluster(Path directory, Path released) throws IOException {
         this.directory = directory;
@@ -45,11 +46,13 @@ final class UpgradedCluster implements AutoCloseable {
         Files.createDirectories(directory.resolve("sources"));
         brokers = ForkedCluster.empty(directory, CAPACITY, config -> config);
         brokers.useSeeds(3);
+        brokers.install(1, released);
+        hadAllProtocols = !brokers.runsFirstRelease(1);
+        servesAllProtocols = hadAllProtocols;
         for (int id = 1; id <= 3; id++) {
             install(id, released);
             brokers.join();
         }
-        hadAllProtocols = !brokers.runsFirstRelease(1);
         client = connect(brokers.bootstrap());
     }
 
@@ -68,13 +71,28 @@ final class UpgradedCluster implements AutoCloseable {
     void install(int id, @Nullable Path lib) {
         brokers.install(id, lib);
         List<String> settings = new ArrayList<>();
-        if (!brokers.runsFirstRelease(id)) {
+        if (servesAllProtocols) {
             settings.addAll(List.of("kafka.port=" + kafkaPorts.get(id - 1), "amqp.port=" + amqpPort(id)));
         }
         if (lib == null) {
             settings.addAll(List.of("amqp.management-port=" + managementPort(id), storeSetting(), sourcesSetting()));
         }
         brokers.configure(id, settings);
+    }
+
+    /** A cluster reports a problem while only some brokers have a Kafka port, so this is a step after the upgrade. */
+    void enableAllProtocols() {
+        if (servesAllProtocols) {
+            return;
+        }
+        servesAllProtocols = true;
+        for (int id : brokers.ids()) {
+            brokers.stop(id);
+            install(id, null);
+            brokers.restart(id);
+            brokers.awaitReady(id);
+        }
+        brokers.awaitWhole();
     }
 
     String storeSetting() {
