@@ -107,7 +107,8 @@ final class MirrorSpeedIT {
     @Test
     void measuresTheDelayAtTenMegabytesPerSecond() {
         String topic = "steady";
-        int warmUp = 5 * RECORDS_PER_SECOND;
+        // Four new JVMs need several seconds before they keep up.
+        int warmUp = scaled(20 * RECORDS_PER_SECOND);
         int records = warmUp + scaled(60 * RECORDS_PER_SECOND);
         source.createTopic(topic, PARTITIONS);
         migration.link(topic);
