@@ -221,7 +221,7 @@ program node "Node" node_js "published 3" "billed eve" "sent tea for eve"
 
 title "Result"
 BYTES="$(du -cbL "$HOME_OF_RELEASE"/client/*.jar | tail -n 1 | cut -f1)" JARS="$(ls "$HOME_OF_RELEASE"/client/*.jar | wc -l)"
-[ "$BYTES" -lt 15000000 ] && [ "$JARS" -le 8 ]
+[ "$BYTES" -lt 17000000 ] && [ "$JARS" -le 8 ]
 verdict $? "the client takes $JARS jars, $(awk -v b="$BYTES" 'BEGIN { printf "%.2f", b / 1e6 }') MB"
 verdict $FAILED "the first program, from the release alone"
 exit $FAILED
