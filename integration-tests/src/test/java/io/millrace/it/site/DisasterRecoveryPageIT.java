@@ -79,26 +79,42 @@ class DisasterRecoveryPageIT {
 
     /** A source also omits a group from its list during an election. */
     @Test
-    void aGroupThatTheSourceNoLongerListsBlocksAPromotion() throws IOException {
+    void aGroupOrQueueThatTheSourceNoLongerListsBlocksAPromotion() throws IOException {
         List<String> blocks = blocks(PAGE, "sh");
         try (LocalSite east = new LocalSite(home, "east", LocalSite.SECURED);
                 LocalSite west = new LocalSite(home, "west")) {
             admitLink(east, blocks.get(5));
             run(blocks.get(1), east, west);
+            east.client().queues().create("jobs", "orders", true, QueueSettings.DEFAULT);
             west.awaitCopy(east, "orders");
             await().until(() -> west.mirrors().describe(east.link(), "orders").groups() == 1);
+            await().until(() -> west.client().queues().list().size() == 1);
 
-            Access.Rule deny = new Access.Rule(
-                    true, "user:mirror", "", Access.Kind.GROUP, "billing", false, Access.Operation.DESCRIBE);
-            east.client().access().addRules(List.of(deny));
+            List<Access.Rule> noGroup = deny(Access.Kind.GROUP, "billing", Access.Operation.DESCRIBE);
+            east.client().access().addRules(noGroup);
             east.admin().setReadOnly("orders", true);
-            await().untilAsserted(() -> assertThat(
-                            west.mirrors().promoteAll(east.link()).blockers())
-                    .anyMatch(blocker -> blocker.reason().contains("group/billing")));
+            awaitBlocker(west, east, "group/billing");
 
-            east.client().access().removeRules(List.of(deny));
+            List<Access.Rule> noQueue = deny(Access.Kind.QUEUE, "jobs", Access.Operation.READ);
+            east.client().access().addRules(noQueue);
+            east.client().access().removeRules(noGroup);
+            awaitBlocker(west, east, "queue/jobs is not being copied: the link's user may no longer read it");
+            assertThat(west.client().queues().list()).hasSize(1);
+
+            east.client().access().removeRules(noQueue);
             west.promote(east, "orders");
+            assertThat(west.drain("jobs")).containsExactlyInAnyOrder("one", "two", "three");
         }
+    }
+
+    private static List<Access.Rule> deny(Access.Kind kind, String name, Access.Operation operation) {
+        return List.of(new Access.Rule(true, "user:mirror", "", kind, name, false, operation));
+    }
+
+    private static void awaitBlocker(Site site, Site source, String reason) {
+        await().untilAsserted(() -> assertThat(
+                        site.mirrors().promoteAll(source.link()).blockers())
+                .anyMatch(blocker -> blocker.reason().contains(reason)));
     }
 
     /** Creates the user of the other site's link, and the source file that the page "Mirroring" shows. */

@@ -16,6 +16,7 @@ import io.millrace.error.FaultException;
 import io.millrace.internal.v1.PartitionDetails;
 import io.millrace.internal.v1.QueueProgress;
 import io.millrace.internal.v1.TopicDetails;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -56,8 +57,15 @@ public final class LinkDetails {
         if (mirror != null && origin != null) {
             details.setOriginClusterId(mirror.origin().clusterId()).setOriginTopicId(IdBytes.of(origin));
         }
-        List<QueueEntry> queues = queues(topic);
-        queues.forEach(queue -> details.addQueues(QueueCodec.row(queue)));
+        List<QueueEntry> queues = new ArrayList<>();
+        for (QueueEntry queue : workQueues(topic)) {
+            if (caller.may(Operation.READ, Resource.queue(queue.name()))) {
+                queues.add(queue);
+                details.addQueues(QueueCodec.row(queue));
+            } else {
+                details.addHiddenQueueIds(IdBytes.of(queue.id()));
+            }
+        }
         for (int number = 0; withPartitions && number < topic.partitions().size(); number++) {
             try {
                 details.addPartitions(partition(partitions.place(topic, number), queues));
@@ -68,12 +76,11 @@ public final class LinkDetails {
         return details.build();
     }
 
-    /** Returns the work queues that the caller may read, without those of share groups. */
-    private List<QueueEntry> queues(Topic topic) {
+    /** Leaves out the queues of share groups. */
+    private static List<QueueEntry> workQueues(Topic topic) {
         return topic.queues().values().stream()
-                .filter(queue -> queue.state() == QueueEntry.State.LIVE
-                        && queue.group().isEmpty()
-                        && caller.may(Operation.READ, Resource.queue(queue.name())))
+                .filter(queue ->
+                        queue.state() == QueueEntry.State.LIVE && queue.group().isEmpty())
                 .toList();
     }
 

@@ -2,6 +2,7 @@ package io.millrace.mirror.site;
 
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -56,9 +57,22 @@ public final class QueueCopy {
             return details == null ? List.of() : details.getQueuesList();
         }
 
-        /** Returns an id that is unique to the mirror. After a failback, the copy of the copy has the original's id. */
+        /** Whether the original of this copy exists, but the link's user may not read it. */
+        private boolean isHidden(QueueEntry copy) {
+            TopicDetails details = from.details();
+            return details != null
+                    && details.getHiddenQueueIdsList().stream()
+                            .map(this::copyId)
+                            .anyMatch(copy.id()::equals);
+        }
+
         private UUID copyId(QueueRow queue) {
-            return xor(IdBytes.id(queue.getId()), xor(Objects.requireNonNull(from.id()), topic.id()));
+            return copyId(queue.getId());
+        }
+
+        /** Returns an id that is unique to the mirror. After a failback, the copy of the copy has the original's id. */
+        private UUID copyId(ByteString id) {
+            return xor(IdBytes.id(id), xor(Objects.requireNonNull(from.id()), topic.id()));
         }
 
         private static UUID xor(UUID a, UUID b) {
@@ -96,7 +110,7 @@ public final class QueueCopy {
         for (Pair mirror : mirrors) {
             String name = mirror.from().name();
             Consumer<String> report = problem -> problems.putIfAbsent(name, problem);
-            attempt(() -> deleteSurplus(mirror), report);
+            attempt(() -> deleteSurplus(mirror, report), report);
             for (QueueRow row : mirror.queues()) {
                 attempt(() -> copy(mirror, row, details.getOrDefault(name, List.of())), report);
             }
@@ -115,10 +129,13 @@ public final class QueueCopy {
         }
     }
 
-    private void deleteSurplus(Pair mirror) {
+    private void deleteSurplus(Pair mirror, Consumer<String> report) {
         List<UUID> wanted = mirror.queues().stream().map(mirror::copyId).toList();
         for (QueueEntry queue : mirror.topic().queues().values()) {
-            if (queue.mirrored() && !wanted.contains(queue.id())) {
+            if (mirror.isHidden(queue)) {
+                report.accept(queue.resource() + " is not being copied: the link's user may no longer read it at the"
+                        + " source. Restore that permission.");
+            } else if (queue.mirrored() && !wanted.contains(queue.id())) {
                 admin.delete(new QueueAdmin.Named(mirror.topic(), queue), DeadCount.IGNORED, deadline());
             }
         }
