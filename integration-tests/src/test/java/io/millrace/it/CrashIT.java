@@ -1,6 +1,7 @@
 package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
@@ -53,7 +54,11 @@ class CrashIT {
                 long seed = SEED + round;
                 SplittableRandom random = new SplittableRandom(seed);
                 Load load = new Load(broker, round, random.nextInt(1, 2000));
+                long before = history.acknowledged();
                 load.start();
+                await("the first acknowledgement of the round")
+                        .atMost(Duration.ofMinutes(1))
+                        .until(() -> history.acknowledged() > before);
                 long killAfterMillis = random.nextLong(50, 1500);
                 load.runFor(Duration.ofMillis(killAfterMillis));
                 broker.kill();
@@ -75,9 +80,6 @@ class CrashIT {
                         .as("round %d, -Dmillrace.seed=%d", round, seed)
                         .isEmpty();
             }
-            assertThat(history.acknowledged())
-                    .as("the load reached the broker at all")
-                    .isPositive();
         } finally {
             broker.close();
         }
