@@ -41,7 +41,7 @@ final class MirrorFailoverCommand extends PromotionCommand {
             if (isForAll) {
                 MirrorReport.warnings(result).forEach(this::printError);
                 printError(
-                        "note: --all covers only the topics that the link has created; check that your clients need no others");
+                        "note: --all covers only the topics that the link has created; check whether your clients use other topics");
             }
         }
     }

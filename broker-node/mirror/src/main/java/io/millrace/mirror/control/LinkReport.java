@@ -106,7 +106,7 @@ public record LinkReport(
         SourceCluster source = view.source();
         if (source == null) {
             return List.of(unlistedWarning(
-                    "the source has not responded since the link was changed or the metadata got a new leader"));
+                    "the source has not responded since the last change of the link or of the metadata leader"));
         }
         Map<String, String> uncopied = new TreeMap<>(new LinkPlan(link, image, source).uncopied());
         List<String> warnings = new ArrayList<>();

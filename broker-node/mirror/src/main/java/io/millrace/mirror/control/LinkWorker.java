@@ -126,7 +126,7 @@ final class LinkWorker implements AutoCloseable {
     private void report(String problem) {
         if (!problem.equals(view.problem()) && closed.getCount() > 0) {
             if (problem.isEmpty()) {
-                LOG.info("Link {} works again", link.name());
+                LOG.info("Link {} has recovered", link.name());
             } else {
                 LOG.warn("Link {} has a problem, and will retry: {}", link.name(), problem);
             }

@@ -126,7 +126,7 @@ final class StatusBoard {
         Failure before = failures.get(work);
         if (message == null) {
             if (failures.remove(work) != null) {
-                LOG.info("{} works again", work.text);
+                LOG.info("{} has recovered", work.text);
             }
             return;
         }

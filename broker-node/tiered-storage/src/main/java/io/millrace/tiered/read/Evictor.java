@@ -126,7 +126,7 @@ public final class Evictor {
                     evict(beyondRetention());
                 }
                 if (failures.succeeded()) {
-                    LOG.info("Offloading works again for shard {}", shard.id());
+                    LOG.info("Offloading of shard {} has resumed", shard.id());
                 }
             } catch (RuntimeException e) {
                 String reason = String.valueOf(e.getMessage());
