@@ -87,7 +87,7 @@ public record LinkReport(
             }
             for (MirrorPartition.Builder partition : described.getPartitionsBuilderList()) {
                 if (!partition.getProblem().isEmpty() && ++explained > MAX_EXPLAINED_PARTITIONS) {
-                    partition.setProblem("has a problem too");
+                    partition.setProblem("has a problem (not shown)");
                 }
             }
             topics.add(described.build());
