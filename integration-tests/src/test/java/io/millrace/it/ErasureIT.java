@@ -1,12 +1,19 @@
 package io.millrace.it;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.client.ErasureReceipt;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
 import io.millrace.it.check.History.Seen;
 import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Workload;
+import io.millrace.testing.ByteSearch;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A key is erased on three brokers: all other records stand where they stood. */
+/** Erases a key in a cluster. All other records keep their offsets. */
 @FullStage
 @Timeout(300)
 class ErasureIT {
@@ -51,6 +58,29 @@ class ErasureIT {
             System.out.printf(
                     "erasure: %,d records of one key were off the disks of three brokers after %.1f s; the other %,d stand where they stood, as the history checker had them%n",
                     all - rest.size(), seconds, rest.size());
+        }
+    }
+
+    /** Unlike a standalone broker, it retains Raft entries and their records for brokers that may join. */
+    @Test
+    @Timeout(120)
+    void aClusterOfOneBrokerRemovesTheBytes(@TempDir Path directory) {
+        byte[] key = "erased-key".getBytes(UTF_8);
+        try (ForkedCluster cluster = ForkedCluster.start(directory, 1);
+                MillraceClient client = Millrace.connect(cluster.bootstrap())) {
+            cluster.awaitHealthy();
+            cluster.createTopic(NewTopic.of(TOPIC, 1));
+            try (Producer producer = client.newProducer()) {
+                producer.send(ProducerRecord.of(TOPIC, key, key)).join();
+            }
+            assertThat(ByteSearch.filesWith(cluster.data(1), "erased-key")).isNotEmpty();
+
+            ErasureReceipt receipt = client.admin().eraseKey(TOPIC, key, progress -> {});
+
+            assertThat(receipt.replicas())
+                    .extracting(ErasureReceipt.Replica::problem)
+                    .containsExactly("");
+            assertThat(ByteSearch.filesWith(cluster.data(1), "erased-key")).isEmpty();
         }
     }
 }

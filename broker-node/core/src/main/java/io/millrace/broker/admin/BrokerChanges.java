@@ -18,7 +18,6 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -70,11 +69,6 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
         return place(before, placement);
     }
 
-    private boolean isStandalone() {
-        Collection<BrokerEntry> brokers = metadata.image().brokers().values();
-        return brokers.size() == 1 && brokers.iterator().next().peer() == null;
-    }
-
     private boolean isDown(int broker) {
         return !health.glance().reachable().contains(broker)
                 && !health.look().reachable().contains(broker);
@@ -92,7 +86,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
             throw Faults.invalid("cluster", "The replication must be 3 or 5, not " + replication + ".");
         }
         Formats.require(Formats.THIRD, metadata.image(), "Changing the replication");
-        if (isStandalone()) {
+        if (metadata.image().isStandalone()) {
             throw Faults.invalid("cluster", STANDALONE);
         }
         Set<Integer> responding = health.look().reachable();
@@ -274,7 +268,7 @@ public record BrokerChanges(MetadataShard metadata, ClusterHealth health, Runnab
                     ErrorCode.UNKNOWN_BROKER,
                     resource(broker),
                     "Broker " + broker + " is not in the cluster. "
-                            + (isStandalone()
+                            + (metadata.image().isStandalone()
                                     ? STANDALONE
                                     : "Start it with the cluster.seeds of this cluster, and it joins automatically."));
         }

@@ -338,14 +338,15 @@ public record Erasures(
         private void fill(int round) {
             for (int shard : orders.keySet()) {
                 ShardEntry entry = metadata.image().shards().get(shard);
-                boolean isReplicated = entry != null && entry.replicas().size() > 1;
+                // In a cluster, even a single replica keeps the payloads of its Raft log, for future replicas.
+                boolean keepsPayloads = entry != null && !metadata.image().isStandalone();
                 if (clean.keySet().stream()
                                 .filter(seat -> seat.shard() == shard)
                                 .count()
                         == (entry == null ? 0 : entry.replicas().size())) {
                     continue;
                 }
-                if (isReplicated && round % REFILL_AFTER_ROUNDS == 0) {
+                if (keepsPayloads && round % REFILL_AFTER_ROUNDS == 0) {
                     for (int i = 0; i < FILLING; i++) {
                         checkNotCancelled(topic, listener);
                         execute(shard, new ShardCommand.FillLog(ShardCommand.FillLog.MAX_HEADER_BYTES), topic);

@@ -203,6 +203,11 @@ public record ClusterImage(
         return slots.get(Slots.of(group.key()));
     }
 
+    /** Returns whether the only broker has no address for other brokers. */
+    public boolean isStandalone() {
+        return brokers.size() == 1 && brokers.values().iterator().next().peer() == null;
+    }
+
     public int dataShards() {
         return (int) shards.values().stream()
                 .filter(shard -> shard.kind() == ShardEntry.Kind.DATA)
