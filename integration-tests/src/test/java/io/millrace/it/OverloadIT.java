@@ -8,6 +8,7 @@ import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.Vitals;
 import io.millrace.it.load.Flood;
 import io.millrace.it.load.Workload;
+import io.millrace.testing.DiskUse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ class OverloadIT {
 
     @Test
     void tenTimesTheCapacityHurtsNobodyForLong(@TempDir Path directory) throws InterruptedException {
-        try (ForkedCluster cluster = ForkedCluster.start(directory, 3)) {
+        try (ForkedCluster cluster = ForkedCluster.start(directory, 3, "--set", "cluster.retained-bytes=512MiB")) {
             cluster.awaitHealthy();
             cluster.createTopic(NewTopic.of("flood", PARTITIONS)
                     .replicatedBy(3)
@@ -51,6 +52,7 @@ class OverloadIT {
                         .mapToLong(id -> Vitals.residentBytes(cluster.pid(id)))
                         .sum());
             }
+            long diskBytes = DiskUse.of(cluster.data(1), file -> true);
             floods.forEach(Flood::finish);
             double seconds = (System.nanoTime() - begin) / 1e9;
             floods.forEach(Flood::close);
@@ -63,7 +65,7 @@ class OverloadIT {
             long late = max(resident.subList(2 * third, resident.size()));
             System.out.printf(
                     "overload: %,.0f records/s are taken from one producer; %,.0f/s offered for %.0f s: %,.0f/s acknowledged, refused %s;"
-                            + " brokers' memory %d MB in the middle, %d MB at the end; all partitions took records again after %d ms%n",
+                            + " brokers' memory %d MB in the middle, %d MB at the end; %,d MB on one disk; all partitions took records again after %d ms%n",
                     capacity,
                     floods.stream().mapToLong(Flood::offered).sum() / seconds,
                     seconds,
@@ -71,6 +73,7 @@ class OverloadIT {
                     refused,
                     early / 1_000_000,
                     late / 1_000_000,
+                    diskBytes / 1_000_000,
                     recovered);
             assertThat(refused).doesNotContainKeys(ErrorCode.INTERNAL, ErrorCode.CORRUPT);
             assertThat(floods).as("nobody is shut out").allMatch(flood -> flood.acknowledged() > 0);

@@ -10,19 +10,22 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.testing.DiskUse;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A topic that is deleted gives its space back, on a broker where nothing else happens, and what other topics hold stays. */
+/** Deleted records free their space on a broker where nothing else happens, and the other records stay. */
 @FullStage
 class ReclaimIT {
     private static final int SEGMENT_BYTES = 1 << 20;
@@ -89,6 +92,32 @@ class ReclaimIT {
                         "reclaim: %.1f MB of segment files shared by two topics before one was deleted, %.1f after, %.1f live;"
                                 + " %d records read back, and again after kill -9%n",
                         before / 1e6, after / 1e6, live / 1e6, RECORDS);
+            }
+        }
+    }
+
+    /** All entries would fit into the first segment of the Raft log, and only closed segments are purged. */
+    @Test
+    void aClusterFreesTheSpaceOfFewLargeEntries(@TempDir Path directory) {
+        try (ForkedCluster cluster = ForkedCluster.start(
+                        directory, 1, "--set", "storage.segment-bytes=32MiB", "--set", "cluster.retained-bytes=1MiB");
+                MillraceClient client = Millrace.connect(cluster.bootstrap())) {
+            cluster.awaitHealthy();
+            cluster.createTopic(NewTopic.of("large", 1).configuredBy(Map.of("retention.bytes", "1000000")));
+            ProducerRecord record = ProducerRecord.of("large", new byte[500_000]);
+            try (Producer producer = client.newProducer()) {
+                Stream.generate(() -> producer.send(record))
+                        .limit(1_800)
+                        .toList()
+                        .forEach(CompletableFuture::join);
+                await().atMost(Duration.ofSeconds(120))
+                        .pollInterval(Duration.ofSeconds(1))
+                        .untilAsserted(() -> {
+                            producer.send(record).join(); // the Raft segment with the newest records is retained
+                            assertThat(segmentBytes(cluster.data(1)))
+                                    .as("the payload of one Raft log segment, and two files")
+                                    .isLessThanOrEqualTo((512L + 2 * 32) << 20);
+                        });
             }
         }
     }

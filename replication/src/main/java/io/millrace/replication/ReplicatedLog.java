@@ -35,6 +35,11 @@ public interface ReplicatedLog<R> extends AutoCloseable {
      */
     long payloadFloor();
 
+    /** Returns the size of the padding entries that the leader should propose, so that the payload floor can rise. */
+    default long missingPaddingBytes() {
+        return 0;
+    }
+
     /** Allows the log to purge entries up to and including this index: they are in the durable index. */
     void checkpointed(long raftIndex);
 

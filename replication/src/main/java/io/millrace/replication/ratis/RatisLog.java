@@ -28,6 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.ClientId;
@@ -115,8 +116,9 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         this.nanos = config.nanos();
         this.proposalTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(config.proposalTimeoutMillis());
         this.stallTimeoutNanos = TimeUnit.MILLISECONDS.toNanos(config.stallTimeoutMillis());
-        this.retained = new RetainedLog(limits);
-        this.retainedForCopies = new RetainedLog(() -> limits.get().forCopies());
+        LongUnaryOperator payloadLengths = index -> payloadLength(group.machine()::payload, index);
+        this.retained = new RetainedLog(limits, payloadLengths);
+        this.retainedForCopies = new RetainedLog(() -> limits.get().forCopies(), payloadLengths);
         this.proposals = new Proposals<>(name);
         this.leadership = new LeadershipView(name, group.machine()::onLeadership);
         this.payloads = new ShardPayloads(group.shard(), group.shardLog(), group.machine()::payload, nanos);
@@ -380,6 +382,11 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
     }
 
     @Override
+    public long missingPaddingBytes() {
+        return exchange == null ? 0 : stateMachine.missingPaddingBytes();
+    }
+
+    @Override
     public void checkpointed(long raftIndex) {
         checkpointedIndex = Math.max(checkpointedIndex, raftIndex);
         RaftServer.Division server = division;
@@ -406,6 +413,17 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
             stateMachine.purgedTerms().learn(raftLog.getStartIndex(), upTo, raftLog::getTermIndex);
             var unused = raftLog.purge(upTo);
         }
+    }
+
+    /** Returns the length of an applied entry's payload; -1: the log does not have the entry. */
+    private long payloadLength(ShardPayloads.Applied applied, long raftIndex) {
+        RaftServer.Division server = division;
+        var entry = server == null ? null : server.getRaftLog().getTermIndex(raftIndex);
+        if (entry == null) {
+            return -1;
+        }
+        var payload = applied.find(entry.getTerm(), raftIndex);
+        return payload == null ? 0 : payload.length();
     }
 
     private long releasedUpTo(long raftIndex, RaftGroupAdmin members) {

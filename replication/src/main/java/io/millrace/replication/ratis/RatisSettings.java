@@ -15,6 +15,9 @@ final class RatisSettings {
     /** The maximum size of an entry's body. Bodies are headers; their payload is stored outside Raft. */
     static final int MAX_BODY_BYTES = 128 << 10;
 
+    /** The maximum size of a segment of the Raft log. */
+    static final int SEGMENT_BYTES = 2 << 20;
+
     private static final SizeInBytes MIB = SizeInBytes.valueOf("1MB");
     private static final TimeDuration NEVER = TimeDuration.valueOf(36_500, TimeUnit.DAYS);
 
@@ -44,7 +47,7 @@ final class RatisSettings {
         RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
         // Small segments, for three reasons: only whole closed segments are purged; a start must read only the open
         // one; and the entries of three segments are in memory, where they take more than twice their size on disk.
-        RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("2MB"));
+        RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(SEGMENT_BYTES));
         RaftServerConfigKeys.Log.setPreallocatedSize(properties, MIB);
         // Four segments in the cache per shard, because apply and replication need only the newest.
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);

@@ -3,7 +3,9 @@ package io.millrace.replication.ratis;
 import io.millrace.replication.ratis.RatisConfig.Retained;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Determines how far a Raft log may be purged. Pure; used by one checkpoint at a time. The log is purged up to the
@@ -11,14 +13,21 @@ import java.util.function.Supplier;
  * the limits.
  */
 final class RetainedLog {
-    /** The applied index and payload bytes at the time of a checkpoint. */
+    /** An applied index, and the payload bytes from the start up to it: negative for an entry from before the start. */
     private record Mark(long raftIndex, long payloadBytes) {}
 
-    private final Supplier<Retained> limits;
-    private final Deque<Mark> marks = new ArrayDeque<>();
+    /** Marks are at most this fraction of the limit apart, and one entry. So much payload may be kept beyond the limit. */
+    private static final int MARKS_PER_LIMIT = 8;
 
-    RetainedLog(Supplier<Retained> limits) {
+    private final Supplier<Retained> limits;
+    private final LongUnaryOperator payloadLengths;
+    private final Deque<Mark> marks = new ArrayDeque<>();
+    private @Nullable Mark previous;
+
+    /** @param payloadLengths returns the payload bytes of the applied entry at an index; -1: it is purged */
+    RetainedLog(Supplier<Retained> limits, LongUnaryOperator payloadLengths) {
         this.limits = limits;
+        this.payloadLengths = payloadLengths;
     }
 
     /**
@@ -29,7 +38,13 @@ final class RetainedLog {
      */
     long purgeable(long checkpointed, long everywhere, long payloadBytes) {
         Retained bounds = limits.get();
-        marks.addLast(new Mark(checkpointed, payloadBytes));
+        Mark now = new Mark(checkpointed, payloadBytes);
+        // Single entries are looked up only after a start or a burst of writes, because that takes time.
+        if (previous == null || payloadBytes - previous.payloadBytes() > bounds.payloadBytes() / MARKS_PER_LIMIT) {
+            marks.addAll(marksBetween(previous == null ? -1 : previous.raftIndex(), now, bounds.payloadBytes()));
+        }
+        marks.addLast(now);
+        previous = now;
         long tooOld = checkpointed - bounds.entries();
         while (!marks.isEmpty() && payloadBytes - marks.peekFirst().payloadBytes() > bounds.payloadBytes()) {
             tooOld = Math.max(tooOld, marks.pollFirst().raftIndex());
@@ -39,5 +54,24 @@ final class RetainedLog {
             marks.pollFirst();
         }
         return purgeable;
+    }
+
+    /** Returns marks between an index and a later mark, in ascending order. Only the first may be beyond the limit. */
+    private Deque<Mark> marksBetween(long after, Mark end, long limitBytes) {
+        Deque<Mark> between = new ArrayDeque<>();
+        long markedBytes = 0;
+        long bytes = 0;
+        for (long index = end.raftIndex(); index > after + 1 && bytes <= limitBytes; index--) {
+            long length = payloadLengths.applyAsLong(index);
+            if (length < 0) {
+                break;
+            }
+            bytes += length;
+            if (bytes - markedBytes > limitBytes / MARKS_PER_LIMIT || bytes > limitBytes) {
+                between.addFirst(new Mark(index - 1, end.payloadBytes() - bytes));
+                markedBytes = bytes;
+            }
+        }
+        return between;
     }
 }

@@ -71,6 +71,7 @@ final class ShardStateMachine<R>
     private final Runnable behind;
     private final ApplyRuns runs;
     private final PurgedTerms purgedTerms = new PurgedTerms();
+    private final MissingPadding missingPadding = new MissingPadding();
 
     private volatile long appliedPayloadBytes; // only the apply thread writes it
     private volatile TermIndex applied;
@@ -253,10 +254,15 @@ final class ShardStateMachine<R>
             long bytes = appliedPayloadBytes + payload.length();
             appliedPayloadBytes = bytes;
         }
+        missingPadding.add(logData.size(), envelope.payloadLength());
         R result = machine.apply(entry.getTerm(), index, envelope.body(), payload, logEnd);
         data.applied(index);
         applied = TermIndex.valueOf(entry.getTerm(), index);
         proposals.applied(envelope.term(), envelope.seq(), index, result);
+    }
+
+    long missingPaddingBytes() {
+        return missingPadding.bytes();
     }
 
     long appliedPayloadBytes() {

@@ -147,6 +147,12 @@ public final class ShardFiles {
         return now - since < PATIENCE_NANOS ? Release.EVERYWHERE : Release.ALL;
     }
 
+    /** See {@link ReplicatedLog#missingPaddingBytes}. */
+    long missingPaddingBytes() {
+        ReplicatedLog<?> driven = replicatedLog;
+        return driven == null ? 0 : driven.missingPaddingBytes();
+    }
+
     /** Returns whether erased records are still on this replica's disk. Checkpoints and rewrites remove them. */
     public boolean isErasing() {
         return dead.isPending();

@@ -2,6 +2,7 @@ package io.millrace.broker.host;
 
 import io.millrace.replication.checkpoint.Checkpoints;
 import io.millrace.replication.clean.PinnedSweep;
+import io.millrace.replication.shard.LogPadding;
 import io.millrace.replication.shard.ProducerSweep;
 import io.millrace.replication.shard.RetentionSweep;
 import io.millrace.replication.shard.Shard;
@@ -29,6 +30,7 @@ import org.slf4j.LoggerFactory;
  * <li>Every second each shard log is checked for a write or force that hangs, which stops the node in the end.
  * <li>Every {@link #CHECKPOINT_EVERY} each shard that has applied entries since then is checkpointed. Its index is made
  * durable, so that a start replays little. Its Raft log is purged, and segment files without a live byte are deleted.
+ * <li>Every second the leader pads a Raft log whose entries have large payloads, so that it can be purged in time.
  * <li>Every few seconds it searches for segment files that are mostly dead, or in which the records of partitions are
  * scattered. It moves the live extents out of them.
  * <li>A shard in which records were erased is checkpointed every second, until their bytes have left the disk.
@@ -81,6 +83,9 @@ public final class Upkeep implements AutoCloseable {
     private final Map<Integer, Integer> due = new HashMap<>();
     private final Map<Integer, Long> movedFiles = new HashMap<>();
     private final Map<Integer, String> trouble = new HashMap<>();
+
+    // Used only by the padding task.
+    private final Map<Shard, LogPadding> paddings = new HashMap<>();
 
     // Used only by the rewrite task.
     private final Map<Integer, String> rewriteTrouble = new HashMap<>();
@@ -138,6 +143,7 @@ public final class Upkeep implements AutoCloseable {
     public Upkeep start() {
         every(WATCH_EVERY, this::watch);
         every(CHECKPOINT_EVERY, this::checkpoint);
+        every(WATCH_EVERY, this::pad);
         every(REWRITE_EVERY, this::rewrite);
         every(WATCH_EVERY, this::erase);
         every(WATCH_EVERY, this::expireCheckpoints);
@@ -199,6 +205,20 @@ public final class Upkeep implements AutoCloseable {
                 if (isNew(trouble, shard, e)) {
                     LOG.warn("Failed to checkpoint shard {}; will retry", shard.id(), e);
                 }
+            }
+        }
+    }
+
+    private void pad() {
+        List<Shard> open = shards.shards();
+        paddings.keySet().retainAll(open);
+        for (Shard shard : open) {
+            try {
+                paddings.computeIfAbsent(shard, each -> new LogPadding(each, nanos))
+                        .step();
+            } catch (RuntimeException e) {
+                // The shard itself reports why it does not serve.
+                LOG.debug("Failed to pad the Raft log of shard {}; will retry", shard.id(), e);
             }
         }
     }
