@@ -61,7 +61,6 @@ class CatchUpIT {
                 cluster.restart(each);
                 write(cluster.bootstrap(), PARTITIONS);
             }
-            // A broker counts what it may forget since its start, at each checkpoint.
             await("the logs are purged")
                     .atMost(LONG)
                     .pollInterval(Duration.ofSeconds(5))

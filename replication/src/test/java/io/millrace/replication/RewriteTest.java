@@ -9,6 +9,7 @@ import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.ShardLog;
 import io.millrace.storage.clean.Pace;
+import io.millrace.storage.file.DiskFiles;
 import io.millrace.testing.FullStage;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -72,6 +73,30 @@ class RewriteTest {
         } finally {
             ended.set(true);
             threads.shutdownNow();
+        }
+    }
+
+    @Test
+    void aCheckpointDeletesFourFilesMoreThanWereFilledSinceThePreviousOne(@TempDir Path directory) {
+        PartitionId dropped = new PartitionId(new UUID(77, 0), 0);
+        try (ShardRig rig = new ShardRig(directory, 256 << 20, DiskFiles.buffered()).withPartitions(P0, dropped)) {
+            fillFiles(rig, dropped, 20);
+            assertThat(rig.shard.files().checkpoint()).isZero();
+            fillFiles(rig, P0, 1);
+            assertThat(rig.shard.files().checkpoint()).isZero();
+            rig.execute(new ShardCommand.DropPartitions(dropped.topic()));
+
+            assertThat(rig.shard.files().checkpoint()).isEqualTo(4);
+            fillFiles(rig, P0, 7);
+            assertThat(rig.shard.files().checkpoint()).isEqualTo(4 + 7);
+            assertThat(rig.shard.files().checkpoint()).isEqualTo(4);
+        }
+    }
+
+    private static void fillFiles(ShardRig rig, PartitionId partition, int files) {
+        for (int i = 0; i < files; i++) {
+            rig.appended(partition, TestBatches.at(1000, "one"));
+            rig.shardLog.endFile();
         }
     }
 

@@ -24,10 +24,12 @@ import org.slf4j.LoggerFactory;
 final class SlowDelete {
     private static final Logger LOG = LoggerFactory.getLogger(SlowDelete.class);
 
+    /** Each multiple of this backlog adds the configured pace once more, so that the deletion keeps up with fast writes. */
+    private static final long BACKLOG_BYTES = 1L << 30;
+
     private final Path directory;
     private final FileOps fileOps;
-    private final int stepBytes;
-    private final long pauseNanos;
+    private final LogConfig config;
     private final ScheduledThreadPoolExecutor thread;
 
     /**
@@ -43,8 +45,7 @@ final class SlowDelete {
     SlowDelete(Path directory, FileOps fileOps, LogConfig config) {
         this.directory = directory;
         this.fileOps = fileOps;
-        this.stepBytes = config.deleteStepBytes();
-        this.pauseNanos = config.deletePause().toNanos();
+        this.config = config;
         this.thread = new ScheduledThreadPoolExecutor(1, work -> {
             Thread made = Executors.defaultThreadFactory().newThread(work);
             made.setName("shard-log-delete-" + directory.getFileName());
@@ -117,10 +118,15 @@ final class SlowDelete {
             waiting.removeFirst();
         }
         try {
-            var unused = thread.schedule(this::step, pauseNanos, TimeUnit.NANOSECONDS);
+            var unused = thread.schedule(this::step, pauseNanos(config, waiting.size()), TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("The log was closed during a file deletion; the deletion will resume after the next start", e);
         }
+    }
+
+    /** Returns the pause after a step, while this many files are waiting. */
+    static long pauseNanos(LogConfig config, int files) {
+        return config.deletePause().toNanos() / (1 + Math.max(0, files - 1L) * config.segmentBytes() / BACKLOG_BYTES);
     }
 
     /** Truncates a file by one step. Returns true if it is empty, or has another name that needs the bytes. */
@@ -129,7 +135,7 @@ final class SlowDelete {
             return true;
         }
         try (LogFile opened = fileOps.open(file, FileOps.Access.WRITE)) {
-            long left = Math.max(0, opened.size() - stepBytes);
+            long left = Math.max(0, opened.size() - config.deleteStepBytes());
             opened.truncate(left);
             return left == 0;
         }

@@ -16,13 +16,16 @@ final class RetainedLog {
     /** An applied index, and the payload bytes from the start up to it: negative for an entry from before the start. */
     private record Mark(long raftIndex, long payloadBytes) {}
 
-    /** Marks are at most this fraction of the limit apart, and one entry. So much payload may be kept beyond the limit. */
-    private static final int MARKS_PER_LIMIT = 8;
+    private static final int MIN_MARKS_PER_LIMIT = 8;
+    private static final long MAX_SPACING_BYTES = 256L << 20;
 
     private final Supplier<Retained> limits;
     private final LongUnaryOperator payloadLengths;
     private final Deque<Mark> marks = new ArrayDeque<>();
     private @Nullable Mark previous;
+
+    /** The last index that has exceeded a limit. It is kept, because the copy of a checkpoint can delay the purge. */
+    private long tooOld = Long.MIN_VALUE;
 
     /** @param payloadLengths returns the payload bytes of the applied entry at an index; -1: it is purged */
     RetainedLog(Supplier<Retained> limits, LongUnaryOperator payloadLengths) {
@@ -40,12 +43,12 @@ final class RetainedLog {
         Retained bounds = limits.get();
         Mark now = new Mark(checkpointed, payloadBytes);
         // Single entries are looked up only after a start or a burst of writes, because that takes time.
-        if (previous == null || payloadBytes - previous.payloadBytes() > bounds.payloadBytes() / MARKS_PER_LIMIT) {
+        if (previous == null || payloadBytes - previous.payloadBytes() > spacing(bounds.payloadBytes())) {
             marks.addAll(marksBetween(previous == null ? -1 : previous.raftIndex(), now, bounds.payloadBytes()));
         }
         marks.addLast(now);
         previous = now;
-        long tooOld = checkpointed - bounds.entries();
+        tooOld = Math.max(tooOld, checkpointed - bounds.entries());
         while (!marks.isEmpty() && payloadBytes - marks.peekFirst().payloadBytes() > bounds.payloadBytes()) {
             tooOld = Math.max(tooOld, marks.pollFirst().raftIndex());
         }
@@ -54,6 +57,11 @@ final class RetainedLog {
             marks.pollFirst();
         }
         return purgeable;
+    }
+
+    /** Returns the maximum payload between two marks, apart from one entry. So much may be kept beyond the limit. */
+    private static long spacing(long limitBytes) {
+        return Math.min(limitBytes / MIN_MARKS_PER_LIMIT, MAX_SPACING_BYTES);
     }
 
     /** Returns marks between an index and a later mark, in ascending order. Only the first may be beyond the limit. */
@@ -67,7 +75,7 @@ final class RetainedLog {
                 break;
             }
             bytes += length;
-            if (bytes - markedBytes > limitBytes / MARKS_PER_LIMIT || bytes > limitBytes) {
+            if (bytes - markedBytes > spacing(limitBytes) || bytes > limitBytes) {
                 between.addFirst(new Mark(index - 1, end.payloadBytes() - bytes));
                 markedBytes = bytes;
             }

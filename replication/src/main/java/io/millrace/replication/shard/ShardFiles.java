@@ -30,8 +30,8 @@ public final class ShardFiles {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /**
-     * Maximum number of bytes that one checkpoint deletes, but at least four files. The shard log removes them until
-     * the next checkpoint.
+     * Maximum number of bytes that one checkpoint deletes, but at least four files. The files that were filled since the
+     * previous checkpoint are added to that, or fast writes would outrun the deletion.
      */
     private static final long DELETED_BYTES_AT_ONCE = 1L << 30;
 
@@ -53,10 +53,14 @@ public final class ShardFiles {
      */
     private @Nullable Long erasingSince;
 
+    /** The file at the end of the log, as of the previous checkpoint. Guarded by {@link #checkpointing}. */
+    private int checkpointedFile = Integer.MAX_VALUE;
+
     /** Held while segment files are deleted, and while none may be deleted. */
     private final Object deleting = new Object();
 
     private volatile @Nullable ReplicatedLog<?> replicatedLog;
+    private volatile boolean isCopied;
 
     /** @param available throws if the shard is not available */
     ShardFiles(
@@ -120,8 +124,11 @@ public final class ShardFiles {
             driven.checkpointed(raftIndex);
             long floor = driven.payloadFloor();
             machine.payloadFloor(floor);
+            int lastFile = machine.applied().logEnd().file();
+            int filled = Math.max(0, lastFile - checkpointedFile);
+            checkpointedFile = lastFile;
             synchronized (deleting) {
-                int deleted = cleaner.clean(floor, deletedFilesAtOnce);
+                int deleted = cleaner.clean(floor, deletedFilesAtOnce + filled);
                 dead.look();
                 return deleted;
             }
@@ -151,6 +158,11 @@ public final class ShardFiles {
     long missingPaddingBytes() {
         ReplicatedLog<?> driven = replicatedLog;
         return driven == null ? 0 : driven.missingPaddingBytes();
+    }
+
+    /** Returns whether entries are kept for another replica that copies a checkpoint. */
+    public boolean isCopied() {
+        return isCopied;
     }
 
     /** Returns whether erased records are still on this replica's disk. Checkpoints and rewrites remove them. */
@@ -186,6 +198,7 @@ public final class ShardFiles {
 
             @Override
             public void retain(long raftIndex) {
+                isCopied = raftIndex != RETAIN_NONE;
                 ReplicatedLog<?> driven = replicatedLog;
                 if (driven != null) {
                     driven.retain(raftIndex);

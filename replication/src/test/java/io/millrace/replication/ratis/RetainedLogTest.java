@@ -28,6 +28,9 @@ final class RetainedLogTest {
         RetainedLog log = startingAt(0);
         assertThat(log.purgeable(0, NOWHERE, 0)).isEqualTo(NOWHERE);
         assertThat(log.purgeable(5_000, NOWHERE, 5_000 * ENTRY_BYTES)).isEqualTo(4_899);
+        assertThat(log.purgeable(5_000, NOWHERE, 5_000 * ENTRY_BYTES))
+                .as("at a later checkpoint")
+                .isEqualTo(4_899);
     }
 
     @Test

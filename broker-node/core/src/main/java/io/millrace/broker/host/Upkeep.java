@@ -190,7 +190,8 @@ public final class Upkeep implements AutoCloseable {
                 long applied = shard.stats().appliedIndex();
                 long files = shard.stats().movedFiles();
                 boolean moved = applied != checkpointed.getOrDefault(shard.id(), -1L)
-                        || files != movedFiles.getOrDefault(shard.id(), 0L);
+                        || files != movedFiles.getOrDefault(shard.id(), 0L)
+                        || shard.files().isCopied(); // what is kept for a copy must be deleted after it
                 int left = moved ? 1 + CHECKPOINTS_WHEN_IDLE : due.getOrDefault(shard.id(), 0);
                 if (left > 0) {
                     int deleted = shard.files().checkpoint();

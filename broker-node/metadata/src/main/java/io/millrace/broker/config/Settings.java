@@ -94,8 +94,9 @@ public final class Settings {
             MIB,
             1024 * GIB,
             "2GiB",
-            "Maximum size of the record data that each shard retains on disk for new or lagging replicas;"
-                    + " see cluster.retained-entries.");
+            "Size of the recent record data that each shard retains on disk for new or lagging replicas, even if the"
+                    + " records are deleted; see cluster.retained-entries. While a replica copies the shard, up to four"
+                    + " times as much is retained.");
     public static final Setting<Long> COPY_RATE = Setting.bytes(
             "cluster.copy-rate",
             64 * KIB,
