@@ -77,13 +77,14 @@ final class AmqpEnduranceIT {
 
     private void check(PikaPrograms.Outcome outcome, int kills) {
         System.out.printf(
-                "amqp: %,d tasks confirmed and done in %d minutes with %d kills of a broker; %d delivered again, of at most %d in hand; senders repeated %d; the longest pause was %.1f s%n",
+                "amqp: %,d tasks confirmed and done in %d minutes with %d kills of a broker; %d delivered again, of at most %d in hand; senders repeated %d; %,d were waiting at the end; the longest pause was %.1f s%n",
                 outcome.confirmed(),
                 DURATION.toMinutes(),
                 kills,
                 outcome.deliveredAgain(),
                 AmqpIT.IN_HAND * kills,
                 outcome.sentAgain(),
+                outcome.backlog(),
                 longestPauseNanos.get() / 1e9);
         assertThat(outcome.deliveredAgain()).isLessThanOrEqualTo(AmqpIT.IN_HAND * kills);
     }

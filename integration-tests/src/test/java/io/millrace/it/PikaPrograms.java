@@ -55,8 +55,9 @@ final class PikaPrograms implements AutoCloseable {
     /**
      * @param sentAgain how often senders repeated a task whose confirm was lost
      * @param deliveredAgain how often workers did a task more often than it was sent
+     * @param backlog the pending tasks when the senders had ended
      */
-    record Outcome(int confirmed, int sentAgain, int deliveredAgain) {}
+    record Outcome(int confirmed, int sentAgain, int deliveredAgain, long backlog) {}
 
     PikaPrograms(Path directory) {
         this.directory = directory;
@@ -154,16 +155,7 @@ final class PikaPrograms implements AutoCloseable {
                 }
             }
         }
-        try (MillraceClient client = Millrace.connect(bootstrap)) {
-            await().atMost(PATIENCE)
-                    .ignoreExceptions()
-                    .until(() -> client.queues()
-                                    .describe("confirmed")
-                                    .partitions()
-                                    .get(0)
-                                    .pending()
-                            == 0);
-        }
+        long backlog = awaitEmptyQueue(bootstrap);
         assertThat(Sets.difference(sent.keySet(), Set.copyOf(done())))
                 .as("lost tasks")
                 .isEmpty();
@@ -172,7 +164,32 @@ final class PikaPrograms implements AutoCloseable {
         for (String task : done()) {
             deliveredAgain += left.merge(task, -1, Integer::sum) < 0 ? 1 : 0;
         }
-        return new Outcome(sent.size(), sentAgain, deliveredAgain);
+        return new Outcome(sent.size(), sentAgain, deliveredAgain, backlog);
+    }
+
+    /** Waits for as long as the queue shrinks, since the workers can be far behind. Returns its length at the start. */
+    private static long awaitEmptyQueue(String bootstrap) {
+        try (MillraceClient client = Millrace.connect(bootstrap)) {
+            long backlog = awaitPendingBelow(client, Long.MAX_VALUE);
+            long pending = backlog;
+            while (pending > 0) {
+                pending = awaitPendingBelow(client, pending);
+            }
+            return backlog;
+        }
+    }
+
+    private static long awaitPendingBelow(MillraceClient client, long limit) {
+        return await("fewer than " + limit + " pending tasks")
+                .atMost(PATIENCE)
+                .ignoreExceptions()
+                .until(
+                        () -> client.queues()
+                                .describe("confirmed")
+                                .partitions()
+                                .get(0)
+                                .pending(),
+                        pending -> pending < limit);
     }
 
     @Override
