@@ -4,6 +4,7 @@ import io.millrace.common.Threads;
 import io.millrace.replication.EntrySequence;
 import io.millrace.replication.ReplicatedMachine;
 import io.millrace.replication.apply.ApplyRuns;
+import io.millrace.replication.payload.MissingPadding;
 import io.millrace.replication.ratis.Proposals.Pending;
 import io.millrace.replication.ratis.recovery.EntryEnvelope;
 import io.millrace.replication.ratis.recovery.PurgedTerms;
@@ -71,7 +72,7 @@ final class ShardStateMachine<R>
     private final Runnable behind;
     private final ApplyRuns runs;
     private final PurgedTerms purgedTerms = new PurgedTerms();
-    private final MissingPadding missingPadding = new MissingPadding();
+    private final MissingPadding missingPadding = new MissingPadding(RatisSettings.SEGMENT_BYTES);
 
     private volatile long appliedPayloadBytes; // only the apply thread writes it
     private volatile TermIndex applied;

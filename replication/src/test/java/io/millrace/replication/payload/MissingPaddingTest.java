@@ -1,4 +1,4 @@
-package io.millrace.replication.ratis;
+package io.millrace.replication.payload;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,8 +6,9 @@ import org.junit.jupiter.api.Test;
 
 final class MissingPaddingTest {
     private static final int MIB = 1 << 20;
+    private static final int SEGMENT_BYTES = 2 * MIB;
 
-    private final MissingPadding missing = new MissingPadding();
+    private final MissingPadding missing = new MissingPadding(SEGMENT_BYTES);
 
     @Test
     void smallPayloadsNeedNoPadding() {
@@ -23,7 +24,7 @@ final class MissingPaddingTest {
         for (int i = 0; i < entries; i++) {
             missing.add(200, MIB);
         }
-        assertThat(missing.bytes() + entries * 200).isEqualTo(RatisSettings.SEGMENT_BYTES);
+        assertThat(missing.bytes() + entries * 200).isEqualTo(SEGMENT_BYTES);
 
         missing.add((int) missing.bytes(), 1);
         assertThat(missing.bytes()).isZero();
@@ -41,6 +42,6 @@ final class MissingPaddingTest {
         for (int i = 0; i < 10_000; i++) {
             missing.add(200, 8 * MIB);
         }
-        assertThat(missing.bytes()).isEqualTo(RatisSettings.SEGMENT_BYTES);
+        assertThat(missing.bytes()).isEqualTo(SEGMENT_BYTES);
     }
 }
