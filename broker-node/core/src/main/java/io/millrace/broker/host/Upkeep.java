@@ -1,18 +1,19 @@
 package io.millrace.broker.host;
 
+import static org.slf4j.event.Level.DEBUG;
+import static org.slf4j.event.Level.WARN;
+
 import io.millrace.replication.checkpoint.Checkpoints;
 import io.millrace.replication.clean.PinnedSweep;
 import io.millrace.replication.shard.LogPadding;
 import io.millrace.replication.shard.ProducerSweep;
 import io.millrace.replication.shard.RetentionSweep;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.shard.ShardFiles;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.storage.log.SegmentedShardLog;
 import io.millrace.time.Time;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
@@ -72,36 +73,6 @@ public final class Upkeep implements AutoCloseable {
     private final ScheduledExecutorService ageing;
 
     /**
-     * A file that one checkpoint finds dead is deleted by the next one, a few files at a time. So an idle shard gets
-     * some more checkpoints.
-     */
-    private static final int CHECKPOINTS_WHEN_IDLE = 2;
-
-    // Used only by the checkpoint task: the entry up to which each shard was checkpointed, how many more checkpoints
-    // are due, and the last failure of each shard.
-    private final Map<Integer, Long> checkpointed = new HashMap<>();
-    private final Map<Integer, Integer> due = new HashMap<>();
-    private final Map<Integer, Long> movedFiles = new HashMap<>();
-    private final Map<Integer, String> trouble = new HashMap<>();
-
-    // Used only by the padding task.
-    private final Map<Shard, LogPadding> paddings = new HashMap<>();
-
-    // Used only by the rewrite task.
-    private final Map<Integer, String> rewriteTrouble = new HashMap<>();
-
-    // Used only by the expiry task.
-    private final Map<Integer, String> expiryTrouble = new HashMap<>();
-
-    // Used only by the retention task.
-    private final Map<Shard, RetentionSweep> retention = new HashMap<>();
-    private final Map<Integer, String> retentionTrouble = new HashMap<>();
-
-    // Used only by the task that sweeps behind records that are still needed.
-    private final Map<Shard, PinnedSweep> sweeps = new HashMap<>();
-    private final Map<Integer, String> sweepTrouble = new HashMap<>();
-
-    /**
      * Limits of the work.
      *
      * @param reserveBytes free space that rewriting leaves
@@ -141,24 +112,38 @@ public final class Upkeep implements AutoCloseable {
 
     /** Starts the maintenance. */
     public Upkeep start() {
-        every(WATCH_EVERY, this::watch);
-        every(CHECKPOINT_EVERY, this::checkpoint);
-        every(WATCH_EVERY, this::pad);
-        every(REWRITE_EVERY, this::rewrite);
-        every(WATCH_EVERY, this::erase);
-        every(WATCH_EVERY, this::expireCheckpoints);
-        every(WATCH_EVERY, this::closeFailed);
+        ShardTask checkpoints = ShardTask.of("checkpoint", WARN, CheckpointWorker::new, CheckpointWorker::step);
+        ShardTask rewrites = new ShardTask(
+                "rewrite segment files of", WARN, shard -> () -> shard.files().rewrite(settings.reserveBytes(), pace));
+        // The regular checkpoints report why a shard fails.
+        ShardTask paddings =
+                ShardTask.of("pad the Raft log of", DEBUG, shard -> new LogPadding(shard, nanos), LogPadding::step);
+        ShardTask erasures = ShardTask.of("remove erased records from", DEBUG, Shard::files, Upkeep::erase);
+        every(threads, WATCH_EVERY, this::watch);
+        every(threads, CHECKPOINT_EVERY, () -> checkpoints.step(shards.shards()));
+        every(threads, WATCH_EVERY, () -> paddings.step(shards.shards()));
+        every(threads, REWRITE_EVERY, () -> rewrite(rewrites));
+        every(threads, WATCH_EVERY, () -> erasures.step(shards.shards()));
+        every(threads, WATCH_EVERY, this::expireCheckpoints);
+        every(threads, WATCH_EVERY, this::closeFailed);
+
+        ShardTask producers = ShardTask.of("expire producers of", WARN, shard -> shard, this::expireProducers);
+        ShardTask retention =
+                new ShardTask("delete expired records of", WARN, shard -> new RetentionSweep(shard, nanos)::step);
+        ShardTask sweeps = ShardTask.of(
+                "delete expired records in", WARN, shard -> new PinnedSweep(shard, sweepPace, nanos), this::sweep);
         var unused = ageing.scheduleWithFixedDelay(
-                this::expire, EXPIRE_FIRST.toMillis(), EXPIRE_EVERY.toMillis(), TimeUnit.MILLISECONDS);
-        unused = ageing.scheduleWithFixedDelay(
-                this::retain, RETAIN_EVERY.toMillis(), RETAIN_EVERY.toMillis(), TimeUnit.MILLISECONDS);
-        unused = ageing.scheduleWithFixedDelay(
-                this::sweep, SWEEP_EVERY.toMillis(), SWEEP_EVERY.toMillis(), TimeUnit.MILLISECONDS);
+                () -> producers.step(shards.shards()),
+                EXPIRE_FIRST.toMillis(),
+                EXPIRE_EVERY.toMillis(),
+                TimeUnit.MILLISECONDS);
+        every(ageing, RETAIN_EVERY, () -> retain(retention));
+        every(ageing, SWEEP_EVERY, () -> sweeps.step(shards.shards()));
         return this;
     }
 
-    private void every(Duration pause, Runnable task) {
-        var unused = threads.scheduleWithFixedDelay(task, pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
+    private static void every(ScheduledExecutorService executor, Duration pause, Runnable task) {
+        var unused = executor.scheduleWithFixedDelay(task, pause.toMillis(), pause.toMillis(), TimeUnit.MILLISECONDS);
     }
 
     private void watch() {
@@ -180,150 +165,36 @@ public final class Upkeep implements AutoCloseable {
         }
     }
 
-    /**
-     * Checkpoints each shard that needs it. A checkpoint that fails is retried; the shard itself reports why it does
-     * not serve.
-     */
-    void checkpoint() {
-        for (Shard shard : shards.shards()) {
-            try {
-                long applied = shard.stats().appliedIndex();
-                long files = shard.stats().movedFiles();
-                boolean moved = applied != checkpointed.getOrDefault(shard.id(), -1L)
-                        || files != movedFiles.getOrDefault(shard.id(), 0L)
-                        || shard.files().isCopied(); // what is kept for a copy must be deleted after it
-                int left = moved ? 1 + CHECKPOINTS_WHEN_IDLE : due.getOrDefault(shard.id(), 0);
-                if (left > 0) {
-                    int deleted = shard.files().checkpoint();
-                    checkpointed.put(shard.id(), applied);
-                    movedFiles.put(shard.id(), files);
-                    due.put(shard.id(), deleted > 0 ? CHECKPOINTS_WHEN_IDLE : left - 1);
-                }
-                trouble.remove(shard.id());
-            } catch (RuntimeException e) {
-                // Logged once for each reason, and retried: an exception that escapes would end the checkpoints for
-                // good.
-                if (isNew(trouble, shard, e)) {
-                    LOG.warn("Failed to checkpoint shard {}; will retry", shard.id(), e);
-                }
-            }
+    /** The caller of an erasure waits for it, and a file is deleted only after two or three checkpoints. */
+    private static void erase(ShardFiles files) {
+        if (files.isErasing()) {
+            files.checkpoint();
         }
     }
 
-    private void pad() {
-        List<Shard> open = shards.shards();
-        paddings.keySet().retainAll(open);
-        for (Shard shard : open) {
-            try {
-                paddings.computeIfAbsent(shard, each -> new LogPadding(each, nanos))
-                        .step();
-            } catch (RuntimeException e) {
-                // The shard itself reports why it does not serve.
-                LOG.debug("Failed to pad the Raft log of shard {}; will retry", shard.id(), e);
-            }
+    private void rewrite(ShardTask rewrites) {
+        while (!threads.isShutdown() && rewrites.step(shards.shards())) {
+            // There may be more files to rewrite.
         }
     }
 
-    /**
-     * Checkpoints shards with an erasure in progress, whose caller waits for it. A file is deleted after two or three
-     * checkpoints.
-     */
-    private void erase() {
-        for (Shard shard : shards.shards()) {
-            try {
-                if (shard.files().isErasing()) {
-                    shard.files().checkpoint();
-                }
-            } catch (RuntimeException e) {
-                // The regular checkpoints log the failure.
-                LOG.debug("Failed to checkpoint shard {} for an erasure", shard.id(), e);
-            }
+    private void expireProducers(Shard shard) {
+        ProducerSweep sweep = new ProducerSweep(shard, settings.producerExpiry(), nanos);
+        while (!ageing.isShutdown() && sweep.step()) {
+            // There may be more expired producers.
         }
     }
 
-    /** Runs one pass of each shard in turn. So a shard with much to move does not delay the others. */
-    private void rewrite() {
-        boolean isMore = true;
-        while (isMore && !threads.isShutdown()) {
-            isMore = false;
-            for (Shard shard : shards.shards()) {
-                isMore |= rewrite(shard);
-            }
-        }
-    }
-
-    private boolean rewrite(Shard shard) {
-        try {
-            boolean isMore = shard.files().rewrite(settings.reserveBytes(), pace);
-            rewriteTrouble.remove(shard.id());
-            return isMore;
-        } catch (RuntimeException e) {
-            if (isNew(rewriteTrouble, shard, e)) {
-                LOG.warn("Failed to rewrite segment files of shard {}; will retry", shard.id(), e);
-            }
-            return false;
-        }
-    }
-
-    private void expire() {
-        for (Shard shard : shards.shards()) {
-            ProducerSweep sweep = new ProducerSweep(shard, settings.producerExpiry(), nanos);
-            try {
-                while (!ageing.isShutdown() && sweep.step()) {
-                    // There may be more expired producers.
-                }
-                expiryTrouble.remove(shard.id());
-            } catch (RuntimeException e) {
-                if (isNew(expiryTrouble, shard, e)) {
-                    LOG.warn("Failed to expire producers of shard {}; will retry", shard.id(), e);
-                }
-            }
-        }
-    }
-
-    /** Runs one step of each shard in turn. So a shard with much to delete does not delay the others. */
-    private void retain() {
-        List<Shard> open = shards.shards();
-        retention.keySet().retainAll(open);
+    private void retain(ShardTask retention) {
         boolean isMore = true;
         for (int i = 0; i < RETENTION_STEPS && isMore && !ageing.isShutdown() && isCurrent.getAsBoolean(); i++) {
-            isMore = false;
-            for (Shard shard : open) {
-                isMore |= retain(shard);
-            }
+            isMore = retention.step(shards.shards());
         }
     }
 
-    private boolean retain(Shard shard) {
-        try {
-            boolean isMore = retention
-                    .computeIfAbsent(shard, each -> new RetentionSweep(each, nanos))
-                    .step();
-            retentionTrouble.remove(shard.id());
-            return isMore;
-        } catch (RuntimeException e) {
-            if (isNew(retentionTrouble, shard, e)) {
-                LOG.warn("Failed to delete expired records of shard {}; will retry", shard.id(), e);
-            }
-            return false;
-        }
-    }
-
-    private void sweep() {
-        List<Shard> open = shards.shards();
-        sweeps.keySet().retainAll(open);
-        for (Shard shard : open) {
-            try {
-                if (isCurrent.getAsBoolean()) {
-                    sweeps.computeIfAbsent(shard, each -> new PinnedSweep(each, sweepPace, nanos))
-                            .run(isMoving);
-                }
-                sweepTrouble.remove(shard.id());
-            } catch (RuntimeException e) {
-                if (isNew(sweepTrouble, shard, e)) {
-                    LOG.warn("Failed to delete expired records in shard {}; will retry", shard.id(), e);
-                }
-            }
+    private void sweep(PinnedSweep sweep) {
+        if (isCurrent.getAsBoolean()) {
+            sweep.run(isMoving);
         }
     }
 
@@ -335,11 +206,6 @@ public final class Upkeep implements AutoCloseable {
                 LOG.warn("Failed to delete an unused checkpoint; will retry", e);
             }
         }
-    }
-
-    private static boolean isNew(Map<Integer, String> known, Shard shard, RuntimeException e) {
-        String reason = String.valueOf(e.getMessage());
-        return !reason.equals(known.put(shard.id(), reason));
     }
 
     @Override
