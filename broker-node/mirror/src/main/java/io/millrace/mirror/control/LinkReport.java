@@ -105,8 +105,8 @@ public record LinkReport(
     List<String> failoverWarnings(ClusterImage image) {
         SourceCluster source = view.source();
         if (source == null) {
-            return List.of(unlistedWarning(
-                    "the source has not responded since the last change of the link or of the metadata leader"));
+            return List.of(
+                    unlistedWarning("the source has not responded since the link or the metadata leader last changed"));
         }
         Map<String, String> uncopied = new TreeMap<>(new LinkPlan(link, image, source).uncopied());
         List<String> warnings = new ArrayList<>();
