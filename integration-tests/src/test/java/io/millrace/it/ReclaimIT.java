@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -119,6 +120,13 @@ class ReclaimIT {
                                     .isLessThanOrEqualTo((512L + 2 * 32) << 20);
                         });
             }
+            AtomicReference<Map<String, Double>> previous = new AtomicReference<>(Map.of());
+            await("the padding ends with the writes")
+                    .atMost(Duration.ofSeconds(60))
+                    .pollInterval(Duration.ofSeconds(3))
+                    .until(
+                            () -> cluster.metrics(1).values("millrace_shard_applied_index"),
+                            applied -> applied.equals(previous.getAndSet(applied)) && !applied.isEmpty());
         }
     }
 
