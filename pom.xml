@@ -85,11 +85,13 @@
     <test.reports>reports</test.reports>
     <test.forks>2</test.forks>
     <test.collector>Parallel</test.collector>
+    <!-- The highest tier of the JIT compiler. Tier 4 is faster only for tests that compute for minutes. -->
+    <test.jit-tier>1</test.jit-tier>
 
     <!-- Forked test JVMs. JaCoCo fills argLine (profile "coverage"); the profile "jdk24" fills jdk.test.args. -->
     <argLine/>
     <jdk.test.args/>
-    <test.jvm.args>-Xmx768m -XX:MaxDirectMemorySize=2g -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:+Use${test.collector}GC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 -Daws.disableEc2Metadata=true</test.jvm.args>
+    <test.jvm.args>-Xmx768m -XX:MaxDirectMemorySize=2g -XX:TieredStopAtLevel=${test.jit-tier} -XX:ReservedCodeCacheSize=240m -XX:+Use${test.collector}GC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 -Daws.disableEc2Metadata=true</test.jvm.args>
 
     <!--
       Error Prone. Its warnings count as errors under -Werror; those off below are matters of taste:

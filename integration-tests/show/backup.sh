@@ -38,7 +38,7 @@ s3() { # STORE: the option that selects it
 IT=integration-tests SERVER=broker-node/server MODULE=broker-node/tiered-storage
 
 if point 1 "The model of backups"; then
-  tests $MODULE BackupModelTest -Dmillrace.seeds=$((SIZE * 100))
+  tests $MODULE BackupModelTest -Dmillrace.seeds=$((SIZE * 100)) -Dtest.jit-tier=4
   verdict $? "the invariants hold in $((SIZE * 100)) seeds"
   tests $MODULE BackupRulesTest -Pfull
   verdict $? "a seed fails without each rule"

@@ -78,7 +78,7 @@ if point 8 "The console with 10,000 topics"; then
 fi
 if point 9 "A search for one key among 10 million records, beside a plain replay"; then
   # Tests otherwise run without the optimizing compiler.
-  measure broker-node/server SearchSpeedTest -Dmillrace.search-records=10000000 -Dtest.jvm.args='-Xmx768m -XX:MaxDirectMemorySize=2g -XX:+UseParallelGC'
+  measure broker-node/server SearchSpeedTest -Dmillrace.search-records=10000000 -Dtest.jit-tier=4
   verdict $? "the key is found"
 fi
 if point 10 "The start of the test kit"; then
