@@ -201,7 +201,9 @@ final class MirrorModel {
         if (seen.write().isMirror() && !isCurrent) {
             fetchers.add(new Fetcher(source, seen.write().version()));
         }
-        recent(fetchers).step();
+        if (!fetchers.isEmpty()) { // the partition can be promoted before its first fetch
+            recent(fetchers).step();
+        }
     }
 
     private void control() {
