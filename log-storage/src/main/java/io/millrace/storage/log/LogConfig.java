@@ -13,7 +13,7 @@ import java.time.Duration;
  * @param openFiles maximum number of segment files open for reading
  * @param stallLimit a write or force that takes longer is a failure
  * @param deleteStepBytes a deleted file is truncated by this much at a time
- * @param deletePause between two steps of a deletion
+ * @param deletePause between two steps of a deletion; shorter if many files are waiting
  */
 public record LogConfig(
         int segmentBytes,

@@ -4,7 +4,7 @@ import io.millrace.replication.shard.Shard;
 
 /** Checkpoints a shard if it has changed, and a few more times after its last change. Used by one thread at a time. */
 final class CheckpointWorker {
-    /** A file that one checkpoint finds dead is deleted by the next one, a few files at a time. */
+    /** A file that one checkpoint finds dead is deleted by a later one, and each deletes a limited number. */
     private static final int CHECKPOINTS_WHEN_IDLE = 2;
 
     private final Shard shard;

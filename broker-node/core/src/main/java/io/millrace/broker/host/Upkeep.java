@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  * <li>Every second each shard log is checked for a write or force that hangs, which stops the node in the end.
- * <li>Every {@link #CHECKPOINT_EVERY} each shard that has applied entries since then is checkpointed. Its index is made
+ * <li>Every {@link #CHECKPOINT_EVERY} each shard that has {@linkplain CheckpointWorker changed} is checkpointed. Its index is made
  * durable, so that a start replays little. Its Raft log is purged, and segment files without a live byte are deleted.
  * <li>Every second the leader pads a Raft log whose entries have large payloads, so that it can be purged in time.
  * <li>Every few seconds it searches for segment files that are mostly dead, or in which the records of partitions are
@@ -127,16 +127,12 @@ public final class Upkeep implements AutoCloseable {
         every(threads, WATCH_EVERY, this::expireCheckpoints);
         every(threads, WATCH_EVERY, this::closeFailed);
 
-        ShardTask producers = ShardTask.of("expire producers of", WARN, shard -> shard, this::expireProducers);
         ShardTask retention =
                 new ShardTask("delete expired records of", WARN, shard -> new RetentionSweep(shard, nanos)::step);
         ShardTask sweeps = ShardTask.of(
                 "delete expired records in", WARN, shard -> new PinnedSweep(shard, sweepPace, nanos), this::sweep);
         var unused = ageing.scheduleWithFixedDelay(
-                () -> producers.step(shards.shards()),
-                EXPIRE_FIRST.toMillis(),
-                EXPIRE_EVERY.toMillis(),
-                TimeUnit.MILLISECONDS);
+                this::expireProducers, EXPIRE_FIRST.toMillis(), EXPIRE_EVERY.toMillis(), TimeUnit.MILLISECONDS);
         every(ageing, RETAIN_EVERY, () -> retain(retention));
         every(ageing, SWEEP_EVERY, () -> sweeps.step(shards.shards()));
         return this;
@@ -178,8 +174,13 @@ public final class Upkeep implements AutoCloseable {
         }
     }
 
-    private void expireProducers(Shard shard) {
-        ProducerSweep sweep = new ProducerSweep(shard, settings.producerExpiry(), nanos);
+    private void expireProducers() {
+        Duration expiry = settings.producerExpiry();
+        ShardTask.of("expire producers of", WARN, shard -> new ProducerSweep(shard, expiry, nanos), this::expire)
+                .step(shards.shards());
+    }
+
+    private void expire(ProducerSweep sweep) {
         while (!ageing.isShutdown() && sweep.step()) {
             // There may be more expired producers.
         }
