@@ -2,10 +2,13 @@ package io.millrace.replication;
 
 import static io.millrace.replication.ShardRig.P0;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.record.LogRecord;
+import io.millrace.replication.apply.ShardMachine;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.storage.Rows;
 import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.ShardLog;
 import io.millrace.storage.clean.Pace;
@@ -23,6 +26,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +94,43 @@ class RewriteTest {
             fillFiles(rig, P0, 7);
             assertThat(rig.shard.files().checkpoint()).isEqualTo(4 + 7);
             assertThat(rig.shard.files().checkpoint()).isEqualTo(4);
+        }
+    }
+
+    @Test
+    void aCheckpointAlsoDeletesOneMoreFileForEachThatARewriteHasWritten(@TempDir Path directory) {
+        PartitionId dropped = new PartitionId(new UUID(77, 0), 0);
+        try (ShardRig rig = new ShardRig(directory, 256 << 20, DiskFiles.buffered()).withPartitions(P0, dropped)) {
+            for (int i = 0; i < 20; i++) {
+                rig.appended(dropped, TestBatches.at(1000, PADDING));
+                fillFiles(rig, P0, 1);
+            }
+            rig.execute(new ShardCommand.DropPartitions(dropped.topic()));
+            assertThat(rig.shard.files().checkpoint()).isZero();
+            rig.shard.files().rewrite(0, Pace.UNBOUNDED);
+
+            assertThat(rig.shard.stats().movedFiles()).isEqualTo(1);
+            assertThat(rig.shard.files().checkpoint()).isEqualTo(4 + 1);
+        }
+    }
+
+    @Test
+    void aWaitingApplyRunsBetweenTwoTransactionsOfARewrite(@TempDir Path directory) {
+        try (ShardRig rig = new ShardRig(directory).withPartitions(P0)) {
+            ShardMachine machine = (ShardMachine) rig.shard.machine();
+            for (int i = 0; i < 5; i++) {
+                long term = machine.applied().term();
+                long next = machine.applied().raftIndex() + 1;
+                Thread applier = new Thread(() -> machine.passed(term, next));
+                Consumer<Rows> second =
+                        rows -> assertThat(rig.index.applied().raftIndex()).isEqualTo(next);
+                machine.amend(rows -> {
+                    applier.start();
+                    await().until(() -> applier.getState() == Thread.State.WAITING);
+                });
+                machine.amend(second);
+                await().until(() -> !applier.isAlive());
+            }
         }
     }
 

@@ -57,7 +57,10 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
 
     private final PartitionIndex index;
     private final Applier.Payload payloads;
-    private final ReentrantLock transaction = new ReentrantLock();
+
+    /** Fair, or the many transactions of a rewrite could delay an apply, and its acknowledgements, until the last one. */
+    private final ReentrantLock transaction = new ReentrantLock(true);
+
     private final DeadFileCleaner cleaner;
     private final DeadBytes dead;
     private final LongSupplier nanoTime;

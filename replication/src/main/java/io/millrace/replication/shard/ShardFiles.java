@@ -30,8 +30,8 @@ public final class ShardFiles {
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
 
     /**
-     * Maximum number of bytes that one checkpoint deletes, but at least four files. The files that were filled since the
-     * previous checkpoint are added to that, or fast writes would outrun the deletion.
+     * Maximum number of bytes that one checkpoint deletes, but at least four files. The files that were written since
+     * the previous checkpoint are added to that, or fast writes and rewrites would outrun the deletion.
      */
     private static final long DELETED_BYTES_AT_ONCE = 1L << 30;
 
@@ -53,8 +53,8 @@ public final class ShardFiles {
      */
     private @Nullable Long erasingSince;
 
-    /** The file at the end of the log, as of the previous checkpoint. Guarded by {@link #checkpointing}. */
-    private int checkpointedFile = Integer.MAX_VALUE;
+    /** The count of written files at the previous checkpoint. Guarded by {@link #checkpointing}. */
+    private long checkpointedFiles = Long.MAX_VALUE;
 
     /** Held while segment files are deleted, and while none may be deleted. */
     private final Object deleting = new Object();
@@ -124,11 +124,11 @@ public final class ShardFiles {
             driven.checkpointed(raftIndex);
             long floor = driven.payloadFloor();
             machine.payloadFloor(floor);
-            int lastFile = machine.applied().logEnd().file();
-            int filled = Math.max(0, lastFile - checkpointedFile);
-            checkpointedFile = lastFile;
+            long files = machine.applied().logEnd().file() + rewriter.filesWritten();
+            int written = (int) Math.max(0, files - checkpointedFiles);
+            checkpointedFiles = files;
             synchronized (deleting) {
-                int deleted = cleaner.clean(floor, deletedFilesAtOnce + filled);
+                int deleted = cleaner.clean(floor, deletedFilesAtOnce + written);
                 dead.look();
                 return deleted;
             }
