@@ -53,7 +53,10 @@ public final class ShardFiles {
      */
     private @Nullable Long erasingSince;
 
-    /** The count of written files at the previous checkpoint. Guarded by {@link #checkpointing}. */
+    /**
+     * The number of the last segment file plus the count of rewritten files, at the previous checkpoint. Guarded by
+     * {@link #checkpointing}.
+     */
     private long checkpointedFiles = Long.MAX_VALUE;
 
     /** Held while segment files are deleted, and while none may be deleted. */

@@ -17,8 +17,9 @@ final class CheckpointWorker {
     }
 
     void step() {
-        long applied = shard.stats().appliedIndex();
-        long moved = shard.stats().movedFiles();
+        var stats = shard.stats();
+        long applied = stats.appliedIndex();
+        long moved = stats.movedFiles();
         boolean hasChanged = applied != checkpointedIndex
                 || moved != movedFiles
                 || shard.files().isCopied(); // what is kept for a copy must be deleted after it

@@ -14,6 +14,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.storage.log.SegmentedShardLog;
 import io.millrace.time.Time;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
@@ -130,9 +131,15 @@ public final class Upkeep implements AutoCloseable {
         ShardTask retention =
                 new ShardTask("delete expired records of", WARN, shard -> new RetentionSweep(shard, nanos)::step);
         ShardTask sweeps = ShardTask.of(
-                "delete expired records in", WARN, shard -> new PinnedSweep(shard, sweepPace, nanos), this::sweep);
+                "sweep expired records from", WARN, shard -> new PinnedSweep(shard, sweepPace, nanos), this::sweep);
+        Duration expiry = settings.producerExpiry();
+        ShardTask producers = ShardTask.of(
+                "expire producers of", WARN, shard -> new ProducerSweep(shard, expiry, nanos), this::expire);
         var unused = ageing.scheduleWithFixedDelay(
-                this::expireProducers, EXPIRE_FIRST.toMillis(), EXPIRE_EVERY.toMillis(), TimeUnit.MILLISECONDS);
+                () -> expireProducers(producers),
+                EXPIRE_FIRST.toMillis(),
+                EXPIRE_EVERY.toMillis(),
+                TimeUnit.MILLISECONDS);
         every(ageing, RETAIN_EVERY, () -> retain(retention));
         every(ageing, SWEEP_EVERY, () -> sweeps.step(shards.shards()));
         return this;
@@ -174,10 +181,9 @@ public final class Upkeep implements AutoCloseable {
         }
     }
 
-    private void expireProducers() {
-        Duration expiry = settings.producerExpiry();
-        ShardTask.of("expire producers of", WARN, shard -> new ProducerSweep(shard, expiry, nanos), this::expire)
-                .step(shards.shards());
+    private void expireProducers(ShardTask producers) {
+        producers.step(shards.shards());
+        producers.step(List.of()); // drops the workers, which would keep a closed shard in memory until the next run
     }
 
     private void expire(ProducerSweep sweep) {
