@@ -222,8 +222,18 @@ class TwoSitesIT {
                         missing.stream().filter(one -> one.partition() == 0).count())
                 .allMatch(line -> line.contains("missing"));
 
+        // A new worker of the link knows only what the old site reports now.
+        west.mirrors().pause(east.link());
+        await().untilAsserted(() -> assertThat(
+                        west.mirrors().describe(east.link(), TOPIC).partitions())
+                .allMatch(partition -> partition.problem().startsWith("lacks offsets")));
+        west.mirrors().resume(east.link());
+
         east.admin().deleteTopic(TOPIC);
         east.awaitCopy(west, TOPIC);
+        await().untilAsserted(() -> assertThat(
+                        west.mirrors().describe(east.link(), TOPIC).problem())
+                .isEmpty());
         assertThat(east.read(TOPIC)).containsExactlyInAnyOrderElementsOf(west.read(TOPIC));
         System.out.println("mirror: after a failover with lag, the reported ranges are the " + missing.size()
                 + " acknowledged records that are missing");

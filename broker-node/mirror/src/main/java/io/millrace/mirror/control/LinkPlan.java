@@ -258,12 +258,16 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
 
     /**
      * Whether records at the source beyond the promotion offsets are missing here. They are not after a failback: the
-     * source has then copied this topic, and continues it.
+     * source has then copied this topic, and continues it. A mirror is read-only only if its failback found that it has
+     * diverged; it then keeps those records until it is deleted.
      */
     boolean watchesSource(Topic topic) {
         SourceTopic found = sourceOf(topic);
-        if (found == null || details(found).getIsMirror()) {
+        if (found == null) {
             return false;
+        }
+        if (details(found).getIsMirror()) {
+            return details(found).getReadOnly();
         }
         return !topic.mode().readOnly() || !details(found).getOriginTopicId().equals(IdBytes.of(topic.id()));
     }

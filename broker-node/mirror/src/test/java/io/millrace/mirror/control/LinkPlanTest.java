@@ -19,6 +19,7 @@ import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.internal.v1.MirrorPartitionState;
 import io.millrace.internal.v1.TopicDetails;
 import io.millrace.mirror.source.SourceCluster;
+import io.millrace.mirror.source.SourcePartition;
 import io.millrace.mirror.source.SourceSettings;
 import io.millrace.mirror.source.SourceTopic;
 import java.util.List;
@@ -50,6 +51,23 @@ final class LinkPlanTest {
         assertThat(new LinkPlan(LINK, image, source).pending())
                 .extracting(SourceTopic::name)
                 .containsExactly("new");
+    }
+
+    @Test
+    void theOldSiteIsWatchedAfterAFailoverUntilItCopiesTheTopic() {
+        ClusterImage failedOver = Links.after(image, MirrorCommands.promote(topic, true));
+        TopicDetails.Builder oldSite = TopicDetails.newBuilder();
+
+        assertThat(watched(failedOver, oldSite.setReadOnly(true))).containsExactly(Links.PARTITION);
+        assertThat(watched(failedOver, oldSite.setIsMirror(true)))
+                .as("a diverged mirror")
+                .containsExactly(Links.PARTITION);
+        assertThat(watched(failedOver, oldSite.setReadOnly(false))).isEmpty();
+    }
+
+    private static List<SourcePartition> watched(ClusterImage image, TopicDetails.Builder source) {
+        return new LinkPlan(LINK, image, cluster(source("orders", SOURCE_ID, 1, 3, source.build())))
+                .watchedPartitions();
     }
 
     @Test
