@@ -121,7 +121,6 @@ final class QuotaRatesIT {
     /** The cases of one list run at the same time, each as its own tenant. */
     static Stream<List<Case>> cases() {
         List<Case> twelve = new ArrayList<>();
-        List<Case> one = new ArrayList<>();
         // A transaction counts at its commit, with a megabyte at once. A short measurement would be too coarse.
         List<Case> other = List.of(
                 new Case("gRPC, forwarded", List.of(Flow.FORWARDED_PRODUCE, Flow.FORWARDED_FETCH), 12, 1, MEASUREMENT),
@@ -137,11 +136,12 @@ final class QuotaRatesIT {
                         3,
                         2,
                         MEASUREMENT));
-        List<List<Case>> all = new ArrayList<>(List.of(twelve, one, other));
+        List<List<Case>> all = new ArrayList<>(List.of(twelve, other));
         ImmutableMap.of("gRPC", GRPC, "Kafka", KAFKA, "AMQP", AMQP, "all protocols", ALL)
                 .forEach((name, flows) -> {
                     twelve.add(new Case(name + ", 12 partitions", flows, 12, 1, MEASUREMENT));
-                    one.add(new Case(name + ", 1 partition", flows, 1, 1, VARIANT));
+                    // Alone: Kafka's producer has 80 kB in flight to a partition, too little if the CPUs are saturated.
+                    all.add(List.of(new Case(name + ", 1 partition", flows, 1, 1, VARIANT)));
                     int clients = IntMath.divide(100, flows.size(), RoundingMode.UP);
                     all.add(List.of(new Case(name + ", 100 clients", flows, 3, clients, VARIANT)));
                 });
@@ -236,13 +236,14 @@ final class QuotaRatesIT {
         double seconds = (System.nanoTime() - start) / 1e9;
         double in = (bytes.applyAsLong(Kind.BYTES_IN) - written) / seconds;
         double out = (bytes.applyAsLong(Kind.BYTES_OUT) - read) / seconds;
-        System.out.printf(
+        // In one write, so that the clients' logs cannot split the line.
+        System.out.println(String.format(
                 Locale.ROOT,
-                "operate: %s: %.2f MB/s in, %.2f MB/s out over %.0f s%n",
+                "operate: %s: %.2f MB/s in, %.2f MB/s out over %.0f s",
                 name,
                 in / 1e6,
                 out / 1e6,
-                seconds);
+                seconds));
         return List.of(in, out);
     }
 
