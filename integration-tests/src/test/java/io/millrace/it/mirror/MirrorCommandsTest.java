@@ -79,6 +79,11 @@ class MirrorCommandsTest {
             failOver(east, west);
             await(() -> assertThat(names(target.metrics())).contains(LATE_RECORDS));
 
+            // After a change of the link, the late records are unknown without the source, and must not be shown as 0.
+            Files.writeString(sources.resolve("east.properties"), "");
+            run(west, 0, "mirror pause old");
+            await(() -> assertThat(names(target.metrics())).doesNotContain(LATE_RECORDS));
+
             assertThat(run(west, 0, "mirror delete old")).contains("deleted link old");
             assertThat(run(west, 6, "mirror describe old")).contains("millrace mirror list");
             assertThat(west.run("consume", "orders").lines()).containsExactly("one", "two", "three");

@@ -163,7 +163,8 @@ public final class LinkController implements AutoCloseable {
                     .filter(topic -> topic.mode().is(Mirror.State.PROMOTED))
                     .toList();
             LinkReport report = report(worker, promoted);
-            for (Topic topic : promoted) {
+            // The late records are unknown until the source has responded.
+            for (Topic topic : report.view().source() == null ? List.<Topic>of() : promoted) {
                 Map<String, String> labels = Map.of("link", name, "topic", topic.name());
                 late.add(Metrics.Labelled.in(topic.namespace(), labels, (double) report.lateOffsets(topic)));
             }

@@ -3,7 +3,6 @@ package io.millrace.mirror.control;
 import com.google.common.base.Ascii;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
@@ -102,6 +101,12 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
             return "a topic with this name already exists here, and is left alone. Delete it, or use a link with a prefix";
         }
         return epochFailure(wanted);
+    }
+
+    /** Returns why a promoted topic does not fail back to the source's newer copy; empty: it does, or there is none. */
+    String failbackObstacle(Topic topic) {
+        SourceTopic found = sourceOf(topic);
+        return found == null || predecessor(found) == null ? "" : obstacle(found);
     }
 
     Mirror.Origin origin(SourceTopic topic) {
@@ -257,9 +262,8 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
     }
 
     /**
-     * Whether records at the source beyond the promotion offsets are missing here. They are not after a failback: the
-     * source has then copied this topic, and continues it. A mirror is read-only only if its failback found that it has
-     * diverged; it then keeps those records until it is deleted.
+     * Whether records at the source beyond the promotion offsets are missing here. They are not if the source has since
+     * copied this topic. A mirror at the source is read-only only if it had diverged, and so has not copied anything.
      */
     boolean watchesSource(Topic topic) {
         SourceTopic found = sourceOf(topic);
@@ -269,7 +273,7 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
         if (details(found).getIsMirror()) {
             return details(found).getReadOnly();
         }
-        return !topic.mode().readOnly() || !details(found).getOriginTopicId().equals(IdBytes.of(topic.id()));
+        return !Failback.isSuccessor(found, topic, image.clusterId());
     }
 
     /** Kafka has no details. */

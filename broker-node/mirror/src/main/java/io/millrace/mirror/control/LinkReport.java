@@ -82,6 +82,10 @@ public record LinkReport(
         int explained = 0;
         for (Topic topic : page.created()) {
             MirrorTopic.Builder described = topic(topic).toBuilder();
+            SourceCluster source = view.source();
+            if (source != null && described.getProblem().isEmpty()) {
+                described.setProblem(new LinkPlan(link, image, source).failbackObstacle(topic));
+            }
             if (!withPartitions) {
                 described.clearPartitions();
             }

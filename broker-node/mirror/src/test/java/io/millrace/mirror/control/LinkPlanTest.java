@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
+import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
@@ -24,6 +25,7 @@ import io.millrace.mirror.source.SourceSettings;
 import io.millrace.mirror.source.SourceTopic;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -63,6 +65,29 @@ final class LinkPlanTest {
                 .as("a diverged mirror")
                 .containsExactly(Links.PARTITION);
         assertThat(watched(failedOver, oldSite.setReadOnly(false))).isEmpty();
+    }
+
+    @Test
+    void afterTwoChangesOfDirectionOnlyTheSiteThatWasPromotedLastWatchesTheOther() {
+        ClusterImage writable = Links.after(image, MirrorCommands.promote(topic, true));
+        ClusterImage readOnly = Links.after(writable, MirrorCommands.setReadOnly(Links.topic(writable), true));
+        TopicDetails copy = TopicDetails.newBuilder()
+                .setOriginClusterId(IdBytes.text(Objects.requireNonNull(image.clusterId())))
+                .setOriginTopicId(IdBytes.of(Links.ID))
+                .build();
+        SourceCluster promotedEarlier = cluster(source("orders", SOURCE_ID, 1, 3, copy));
+        SourceCluster promotedLater = cluster(source("orders", SOURCE_ID, 1, 2_000_003, copy));
+
+        for (ClusterImage own : List.of(writable, readOnly)) {
+            assertThat(new LinkPlan(LINK, own, promotedEarlier).watchedPartitions())
+                    .containsExactly(Links.PARTITION);
+            assertThat(new LinkPlan(LINK, own, promotedLater).watchedPartitions())
+                    .isEmpty();
+        }
+        assertThat(new LinkPlan(LINK, writable, promotedLater).failbackObstacle(Links.topic(writable)))
+                .contains("topic alter orders --read-only");
+        assertThat(new LinkPlan(LINK, writable, promotedEarlier).failbackObstacle(Links.topic(writable)))
+                .isEmpty();
     }
 
     private static List<SourcePartition> watched(ClusterImage image, TopicDetails.Builder source) {
