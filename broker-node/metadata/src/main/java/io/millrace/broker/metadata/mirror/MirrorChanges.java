@@ -267,7 +267,7 @@ public final class MirrorChanges {
         }
         return mode.readOnly() == readOnly
                 ? new Outcome.Unchanged()
-                : with(image, topic.withMode(mode.next(mode.mirror(), readOnly)));
+                : with(image, topic.withMode(mode.next(mode.mirror(), readOnly).asFailover(mode.isFailover())));
     }
 
     /** Adds a link of a backup, paused: the operator decides whether the restored cluster copies. A link that the cluster has stays. */

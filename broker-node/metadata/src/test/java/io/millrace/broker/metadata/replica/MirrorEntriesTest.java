@@ -202,6 +202,17 @@ final class MirrorEntriesTest {
     }
 
     @Test
+    void aFailoverIsRememberedWhileTheTopicIsReadOnly() {
+        mirror();
+        apply(MirrorCommands.promote(topic(), true));
+        confirm();
+
+        apply(MirrorCommands.setReadOnly(topic(), true));
+
+        assertThat(topic().mode().isFailover()).isTrue();
+    }
+
+    @Test
     void aLinkIsDeletedOnlyAfterItsTopicsArePromotedAndTheyKeepTheirOrigin() {
         mirror();
         assertThat(code(decide(MirrorCommands.removeLink("old")))).isEqualTo(ErrorCode.INVALID_REQUEST);
