@@ -18,8 +18,11 @@ public final class Formats {
     /** Adds commands and fields for queues, groups, topic settings and access control. */
     public static final int THIRD = 3;
 
+    /** Adds commands and fields for backups and mirrors. */
+    public static final int FOURTH = 4;
+
     /** The newest number that this build knows. */
-    public static final int NEWEST = THIRD;
+    public static final int NEWEST = FOURTH;
 
     private Formats() {}
 
