@@ -14,7 +14,6 @@ import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.MetricsPage;
 import io.millrace.it.cluster.SmallDisk;
 import io.millrace.testing.Nightly;
-import io.millrace.testing.Prerequisites;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -50,7 +49,7 @@ class FullClusterIT {
         List<SmallDisk> disks = new ArrayList<>();
         try {
             for (int id = 1; id <= BROKERS; id++) {
-                disks.add(mount(directory.resolve("broker-" + id).resolve("data")));
+                disks.add(SmallDisk.on(directory.resolve("broker-" + id).resolve("data"), DISK_BYTES));
             }
             try (ForkedCluster cluster = ForkedCluster.in(directory)
                             .brokers(BROKERS)
@@ -76,14 +75,6 @@ class FullClusterIT {
             }
         } finally {
             disks.forEach(SmallDisk::close);
-        }
-    }
-
-    private static SmallDisk mount(Path directory) {
-        try {
-            return SmallDisk.on(directory, DISK_BYTES);
-        } catch (IllegalStateException e) {
-            throw Prerequisites.missing("This test needs the right to mount a file system: " + e.getMessage());
         }
     }
 

@@ -13,7 +13,6 @@ import io.millrace.client.NewTopic;
 import io.millrace.it.cluster.ForkedBroker;
 import io.millrace.it.cluster.SmallDisk;
 import io.millrace.testing.FullStage;
-import io.millrace.testing.Prerequisites;
 import io.millrace.v1.ErrorCode;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.ProduceServiceGrpc;
@@ -40,7 +39,7 @@ class FullDiskIT {
 
     @Test
     void appendsAreRefusedReadsAndDeletionsGoOnAndAppendsResumeByThemselves(@TempDir Path directory) {
-        try (SmallDisk disk = mount(directory.resolve("data"));
+        try (SmallDisk disk = SmallDisk.on(directory.resolve("data"), DISK_BYTES);
                 ForkedBroker broker = ForkedBroker.in(directory)
                         .with(
                                 "--set",
@@ -92,14 +91,6 @@ class FullDiskIT {
             } finally {
                 channel.shutdownNow();
             }
-        }
-    }
-
-    private static SmallDisk mount(Path directory) {
-        try {
-            return SmallDisk.on(directory, DISK_BYTES);
-        } catch (IllegalStateException e) {
-            throw Prerequisites.missing("This test needs the right to mount a file system: " + e.getMessage());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.it.cluster;
 
+import io.millrace.testing.Prerequisites;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -29,7 +30,6 @@ public final class SmallDisk implements AutoCloseable {
      * Mounts one.
      *
      * @param directory is made where it is not there
-     * @throws IllegalStateException where this user may mount nothing
      */
     public static SmallDisk on(Path directory, long bytes) {
         Path image = directory.resolveSibling(directory.getFileName() + ".img");
@@ -51,7 +51,9 @@ public final class SmallDisk implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        Commands.run("mount", "-t", "tmpfs", "-o", "size=" + bytes, "tmpfs", directory.toString());
+        Commands.Result mount =
+                Commands.attempt("mount", "-t", "tmpfs", "-o", "size=" + bytes, "tmpfs", directory.toString());
+        Prerequisites.require(mount.code() == 0, "This test needs the right to mount a file system: " + mount.output());
         return new SmallDisk(directory, image, "tmpfs");
     }
 
@@ -103,6 +105,10 @@ public final class SmallDisk implements AutoCloseable {
                 throw new UncheckedIOException(e);
             }
         }
+    }
+
+    public void makeReadOnly() {
+        Commands.run("mount", "-o", "remount,ro", directory.toString());
     }
 
     private long ballastBytes() {

@@ -13,11 +13,13 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
@@ -32,61 +34,100 @@ import java.util.function.Predicate;
  * <p>A put creates at most the object's own folder, and never the root. So it fails if the volume is not mounted,
  * instead of filling the mount point. It writes to {@code KEY.DIGITS.tmp} first. Listings include these files, so that
  * garbage collection finds what a crash left behind.
+ *
+ * <p>A request fails when the file system makes no progress. Its pending system call may still take effect, but it then
+ * changes no object. Reads and listings write nothing, so they work on a read-only mount.
  */
 public final class DirectoryStore implements ObjectStore {
     /** The JDK copies heap bytes through a direct buffer of the size of the call, which the thread then keeps. */
     private static final int CHUNK_BYTES = 256 << 10;
 
+    /** A write is synced in parts of this size, because one long sync on a slow mount would look like a stall. */
+    private static final int SYNC_BYTES = 16 * CHUNK_BYTES;
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+
     private final Path root;
+    private final FileRequests requests;
 
     /** Numbers the temporary files. It starts at random, because other processes write here too. */
-    private final AtomicLong writes = new AtomicLong(new SecureRandom().nextLong() >>> 2);
+    private final AtomicLong writes;
+
+    private interface Steps<T> {
+        T run(FileRequest request) throws IOException;
+    }
 
     public DirectoryStore(Path root) {
+        this(root, TIMEOUT, new SecureRandom().nextLong() >>> 2);
+    }
+
+    DirectoryStore(Path root, Duration timeout, long firstWrite) {
         this.root = root.toAbsolutePath();
+        this.requests = new FileRequests(timeout);
+        this.writes = new AtomicLong(firstWrite);
     }
 
     @Override
     public void put(String key, ByteBuffer bytes) {
         Path file = file(key);
         Path folder = file.resolveSibling("");
-        try {
-            if (!folder.equals(root)) {
-                createFolder(folder);
-            }
-            Path temporary = file.resolveSibling(file.getFileName() + "." + writes.getAndIncrement() + ".tmp");
+        var unused = run("write", file, new FileRequest(bytes.duplicate()), request -> {
             try {
-                write(temporary, bytes.duplicate());
-                Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-            } finally {
-                Files.deleteIfExists(temporary);
+                if (!folder.equals(root)) {
+                    createFolder(folder, request);
+                }
+                replace(file, request);
+                sync(folder);
+                return file;
+            } catch (NoSuchFileException e) {
+                requireRoot();
+                throw noDirectory(folder.resolveSibling(""));
             }
-            sync(folder);
-        } catch (NoSuchFileException e) {
-            requireRoot();
-            throw noDirectory(folder.resolveSibling(""));
-        } catch (IOException e) {
-            throw failed("write", file, e);
-        }
+        });
     }
 
-    private static void createFolder(Path folder) throws IOException {
+    private static void createFolder(Path folder, FileRequest request) throws IOException {
         try {
             Files.createDirectory(folder);
         } catch (FileAlreadyExistsException e) {
             // Its creator may not have synced the parent yet.
         }
+        request.nextStep();
         sync(folder.resolveSibling(""));
     }
 
-    private static void write(Path file, ByteBuffer bytes) throws IOException {
-        try (FileChannel channel = FileChannel.open(file, CREATE, TRUNCATE_EXISTING, WRITE)) {
-            int end = bytes.limit();
-            while (bytes.position() < end) {
-                channel.write(bytes.limit(Math.min(end, bytes.position() + CHUNK_BYTES)));
-            }
-            channel.force(true);
+    private void replace(Path file, FileRequest request) throws IOException {
+        Path temporary = file.resolveSibling(file.getFileName() + "." + writes.getAndIncrement() + ".tmp");
+        request.nextStep();
+        try {
+            write(temporary, request);
+            request.nextStep();
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(temporary);
         }
+    }
+
+    private static void write(Path file, FileRequest request) throws IOException {
+        ByteBuffer chunk = chunk(request);
+        try (FileChannel channel = FileChannel.open(file, CREATE, TRUNCATE_EXISTING, WRITE)) {
+            long written = 0;
+            do {
+                request.take(chunk);
+                while (chunk.hasRemaining()) {
+                    request.nextStep();
+                    written += channel.write(chunk);
+                }
+                if (written % SYNC_BYTES == 0 || request.remaining() == 0) {
+                    request.nextStep();
+                    channel.force(true);
+                }
+            } while (request.remaining() > 0);
+        }
+    }
+
+    private static ByteBuffer chunk(FileRequest request) {
+        return ByteBuffer.allocate(Math.min(CHUNK_BYTES, request.remaining()));
     }
 
     private static void sync(Path folder) throws IOException {
@@ -107,48 +148,60 @@ public final class DirectoryStore implements ObjectStore {
     @Override
     public byte[] get(String key, long position, int length) {
         Path file = file(key);
-        try (FileChannel channel = FileChannel.open(file, READ)) {
-            ByteBuffer bytes = ByteBuffer.allocate(length);
-            while (bytes.position() < length) {
-                bytes.limit(Math.min(length, bytes.position() + CHUNK_BYTES));
-                if (channel.read(bytes, position + bytes.position()) < 0) {
-                    throw ObjectStoreException.truncated(key, position + length);
+        byte[] bytes = new byte[length];
+        var unused = run("read", file, new FileRequest(ByteBuffer.wrap(bytes)), request -> {
+            ByteBuffer chunk = chunk(request);
+            try (FileChannel channel = FileChannel.open(file, READ)) {
+                while (request.remaining() > 0) {
+                    request.nextStep();
+                    chunk.clear().limit(Math.min(CHUNK_BYTES, request.remaining()));
+                    if (channel.read(chunk, position + length - request.remaining()) < 0) {
+                        throw ObjectStoreException.truncated(key, position + length);
+                    }
+                    request.append(chunk.flip());
                 }
+                return file;
+            } catch (NoSuchFileException e) {
+                requireRoot();
+                throw ObjectStoreException.missing(key);
             }
-            return bytes.array();
-        } catch (NoSuchFileException e) {
-            requireRoot();
-            throw ObjectStoreException.missing(key);
-        } catch (IOException e) {
-            throw failed("read", file, e);
-        }
+        });
+        return bytes;
     }
 
     @Override
     public OptionalLong head(String key) {
         Path file = file(key);
+        return run("read", file, new FileRequest(), request -> size(file));
+    }
+
+    private OptionalLong size(Path file) throws IOException {
         try {
             return OptionalLong.of(Files.size(file));
         } catch (NoSuchFileException e) {
             requireRoot();
             return OptionalLong.empty();
-        } catch (IOException e) {
-            throw failed("read", file, e);
         }
     }
 
     @Override
     public List<Entry> page(String folder, String after) {
+        return run("list", file(folder), new FileRequest(), request -> page(folder, after, request));
+    }
+
+    private List<Entry> page(String folder, String after, FileRequest request) throws IOException {
         List<Entry> entries = new ArrayList<>();
         String last = after;
         while (true) {
             String from = last;
             int wanted = PAGE_SIZE - entries.size();
-            List<String> names = firstNames(file(folder), wanted, name -> (folder + "/" + name).compareTo(from) > 0);
+            List<String> names =
+                    firstNames(file(folder), wanted, request, name -> (folder + "/" + name).compareTo(from) > 0);
             for (String name : names) {
+                request.nextStep();
                 String key = folder + "/" + name;
                 if (!Files.isDirectory(file(key))) {
-                    head(key).ifPresent(size -> entries.add(new Entry(key, size)));
+                    size(file(key)).ifPresent(size -> entries.add(new Entry(key, size)));
                 }
                 last = key;
             }
@@ -161,13 +214,19 @@ public final class DirectoryStore implements ObjectStore {
 
     @Override
     public List<String> folders() {
-        return firstNames(root, PAGE_SIZE, name -> Files.isDirectory(root.resolve(name)));
+        return run(
+                "list",
+                root,
+                new FileRequest(),
+                request -> firstNames(root, PAGE_SIZE, request, name -> Files.isDirectory(root.resolve(name))));
     }
 
-    private List<String> firstNames(Path folder, int limit, Predicate<String> wanted) {
+    private List<String> firstNames(Path folder, int limit, FileRequest request, Predicate<String> wanted)
+            throws IOException {
         NavigableSet<String> first = new TreeSet<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(folder)) {
             for (Path file : files) {
+                request.nextStep();
                 String name = String.valueOf(file.getFileName());
                 boolean early = first.size() < limit || name.compareTo(first.last()) < 0;
                 if (early && wanted.test(name) && Keys.isValid(name) && first.add(name) && first.size() > limit) {
@@ -176,8 +235,6 @@ public final class DirectoryStore implements ObjectStore {
             }
         } catch (NoSuchFileException e) {
             requireRoot();
-        } catch (IOException | DirectoryIteratorException e) {
-            throw failed("list", folder, e);
         }
         return List.copyOf(first);
     }
@@ -185,16 +242,18 @@ public final class DirectoryStore implements ObjectStore {
     @Override
     public void delete(String key) {
         Path file = file(key);
-        try {
+        var unused = run("delete", file, new FileRequest(), request -> {
+            // On a mount that already hangs, the request is abandoned in this lookup, and so deletes nothing later.
+            var unusedSize = size(file);
+            request.nextStep();
             if (Files.deleteIfExists(file)) {
                 // An erased record must not return after a power failure.
                 sync(file.resolveSibling(""));
             } else {
                 requireRoot();
             }
-        } catch (IOException e) {
-            throw failed("delete", file, e);
-        }
+            return file;
+        });
     }
 
     @Override
@@ -203,7 +262,9 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     @Override
-    public void close() {}
+    public void close() {
+        requests.close();
+    }
 
     @Override
     public String toString() {
@@ -227,12 +288,33 @@ public final class DirectoryStore implements ObjectStore {
                         + " object-store.url");
     }
 
+    private <T> T run(String action, Path file, FileRequest request, Steps<T> steps) {
+        return requests.run(action, file, request, running -> {
+            try {
+                return steps.run(running);
+            } catch (IOException | DirectoryIteratorException e) {
+                requireRoot();
+                throw failed(action, file, e);
+            }
+        });
+    }
+
+    /** Java reports most error numbers only as the text of the C library. */
     private ObjectStoreException failed(String action, Path file, Exception cause) {
-        requireRoot();
-        String failure = "Cannot " + action + " " + file + " in the object store: ";
-        return cause instanceof AccessDeniedException
-                ? new ObjectStoreException(
-                        Kind.DENIED, failure + "permission denied. Give the broker's user access to " + root, cause)
-                : new ObjectStoreException(Kind.UNAVAILABLE, failure + cause, cause);
+        String error = String.valueOf(cause instanceof FileSystemException e ? e.getReason() : cause.getMessage());
+        Kind kind = Kind.DENIED;
+        String reason;
+        if (cause instanceof AccessDeniedException) {
+            reason = "permission denied. Give the broker's user access to " + root;
+        } else if (error.contains("Read-only file system")) {
+            reason = "the file system is read-only. Mount it with write access";
+        } else if (error.matches("(?i).*(no space left|quota exceeded).*")) {
+            kind = Kind.FULL;
+            reason = ObjectStoreException.fullReason(error);
+        } else {
+            kind = Kind.UNAVAILABLE;
+            reason = cause.toString();
+        }
+        return FileRequests.failure(kind, action, file, reason, cause);
     }
 }

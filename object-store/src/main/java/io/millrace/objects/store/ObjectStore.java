@@ -7,7 +7,8 @@ import java.util.OptionalLong;
 
 /**
  * Immutable objects with strongly consistent reads and listings. Thread-safe. Every call blocks, and fails with an
- * {@link ObjectStoreException}. It is repeated only if the server is busy, or has closed the connection.
+ * {@link ObjectStoreException}. It ends when the store makes no progress. It is repeated only after a transient error
+ * of a server.
  *
  * <p>A key consists of names separated by slashes. A name has letters, digits, {@code -} and {@code .}, and does not
  * begin with a dot.

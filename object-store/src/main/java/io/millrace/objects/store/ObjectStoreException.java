@@ -15,6 +15,8 @@ public final class ObjectStoreException extends RuntimeException {
         UNAVAILABLE(ErrorCode.SHARD_UNAVAILABLE),
         /** The credentials are missing or wrong, or lack a permission. */
         DENIED(ErrorCode.SHARD_UNAVAILABLE),
+        /** The store has no space left, or has reached a quota. */
+        FULL(ErrorCode.SHARD_UNAVAILABLE),
         /** The bucket, the directory or the repository does not exist. */
         NO_STORE(ErrorCode.SHARD_UNAVAILABLE),
         /** The object does not exist. */
@@ -56,6 +58,12 @@ public final class ObjectStoreException extends RuntimeException {
 
     public static ObjectStoreException tooLarge(String key, int maxBytes) {
         return damaged(key, "it has more than " + maxBytes + " bytes");
+    }
+
+    /** Returns the reason for a failure of kind FULL, which includes the store's own error. */
+    public static String fullReason(String error) {
+        return "the object store is full (" + error + "). Add space or raise its quota, or delete the older restore"
+                + " points with: millrace backup prune";
     }
 
     public Kind kind() {
