@@ -121,7 +121,7 @@ data-directory: /var/lib/millrace
 # all brokers share. Use the same value on all brokers. Empty means no backups.
 #object-store.url:
 
-# URL of an S3-compatible server, which is addressed in path style. Empty means Amazon S3.
+# URL of an S3-compatible server. Empty means Amazon S3.
 #object-store.endpoint:
 
 # Region of the S3 bucket.
@@ -131,6 +131,21 @@ data-directory: /var/lib/millrace
 # web-identity uses the token file of a Kubernetes service account. container and instance query the metadata
 # service of ECS and of EC2.
 #object-store.authentication: keys
+
+# Whether S3 requests name the bucket in the path or in the host name. auto uses the path if
+# object-store.endpoint is set. The path is always used with an IP address, and for a bucket whose name is not
+# valid in a host name.
+#object-store.addressing: auto
+
+# PEM file with the CA certificates to trust for the S3 server, in addition to those of the JVM. It is read at
+# startup.
+#object-store.authorities:
+
+# Server-side encryption that uploads to S3 request. bucket-default sends no encryption header.
+#object-store.encryption: bucket-default
+
+# ID, alias or ARN of the key for object-store.encryption=sse-kms. Empty means the server's default key.
+#object-store.kms-key-id:
 
 # Time between two backups. A disaster loses the changes of this time, plus the duration of a backup.
 #backup.interval: 1m

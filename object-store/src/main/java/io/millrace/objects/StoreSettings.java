@@ -1,5 +1,6 @@
 package io.millrace.objects;
 
+import io.millrace.objects.s3.S3Options;
 import io.millrace.objects.s3.S3Settings;
 import io.millrace.objects.s3.S3Store;
 import io.millrace.objects.store.DirectoryStore;
@@ -15,15 +16,19 @@ import java.util.Map;
  * @param endpoint empty: AWS
  * @param credentials one of {@link S3Settings#CREDENTIALS}
  */
-public record StoreSettings(String url, String endpoint, String region, String credentials) {
+public record StoreSettings(String url, String endpoint, String region, String credentials, S3Options options) {
     private static final String S3 = "s3://";
     private static final String FILE = "file://";
 
     public StoreSettings {
         url = normalizedUrl(url);
         if (url.startsWith(S3)) {
-            S3Settings unused = S3Settings.of(url, endpoint, region, credentials);
+            S3Settings unused = S3Settings.of(url, endpoint, region, credentials, options);
         }
+    }
+
+    public StoreSettings(String url, String endpoint, String region, String credentials) {
+        this(url, endpoint, region, credentials, S3Options.DEFAULTS);
     }
 
     /** Returns the URL without a trailing slash, and a directory as an absolute path. */
@@ -43,14 +48,14 @@ public record StoreSettings(String url, String endpoint, String region, String c
      * Returns the store, without sending a request.
      *
      * @param environment the variables from which the credentials are read
-     * @throws IllegalArgumentException if a variable that the credentials need is not set
+     * @throws IllegalArgumentException if a variable that the credentials need is not set, or the authorities cannot be read
      */
     public ObjectStore open(Map<String, String> environment) {
         if (!url.startsWith(S3)) {
             return new DirectoryStore(Path.of(url));
         }
         try {
-            return S3Store.open(S3Settings.of(url, endpoint, region, credentials), environment);
+            return S3Store.open(S3Settings.of(url, endpoint, region, credentials, options), environment);
         } catch (NoClassDefFoundError e) {
             throw new IllegalArgumentException(
                     "Cannot use " + url + ": the AWS SDK is not on the class path. Use a directory instead", e);

@@ -30,6 +30,7 @@ class StoreSettingsTest {
         "s3://bucket, 127.0.0.1:9000, us-east-1, keys, object-store.endpoint",
         "s3://bucket, http://user:hidden@127.0.0.1, us-east-1, keys, object-store.endpoint",
         "s3://bucket, http://127.0.0.1:99999, us-east-1, keys, object-store.endpoint",
+        "s3://bucket, http://my_store:99999, us-east-1, keys, object-store.endpoint",
         "s3://bucket, '', 'us east', keys, object-store.region",
         "s3://bucket, '', us-east-1, default, object-store.authentication"
     })

@@ -23,7 +23,7 @@ import java.util.stream.StreamSupport;
 
 /**
  * The objects that one cluster writes to a store. Stateless and thread-safe. All methods block, and fail with an
- * {@link ObjectStoreException}. A write is tried three times, everything else once.
+ * {@link ObjectStoreException}. Only the store repeats a failed request.
  *
  * <p>An object counts as missing only while the repository {@link #exists}. Otherwise the failure is NO_STORE, because a
  * volume that is not mounted looks empty. Listings are checked in the same way. A read of records also needs
@@ -33,7 +33,6 @@ public record Repository(ObjectStore store, String id) {
     /** The version of the objects that this release writes, and the newest that it reads. */
     public static final int FORMAT = 1;
 
-    private static final int WRITE_ATTEMPTS = 3;
     private static final int MAX_JSON_BYTES = 16 << 20;
     private static final int MAX_PART_BYTES = 2 * SnapshotWriter.MAX_FRAME_BYTES;
     private static final Pattern ID = Pattern.compile("[0-9a-z][0-9a-z-]{0,63}");
@@ -295,18 +294,7 @@ public record Repository(ObjectStore store, String id) {
     }
 
     void put(String key, ByteBuffer bytes) {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                store.put(key, bytes);
-                return;
-            } catch (ObjectStoreException e) {
-                if (e.kind() != Kind.UNAVAILABLE
-                        || attempt == WRITE_ATTEMPTS
-                        || Thread.currentThread().isInterrupted()) {
-                    throw e;
-                }
-            }
-        }
+        store.put(key, bytes);
     }
 
     private String descriptionKey() {

@@ -1,15 +1,14 @@
 package io.millrace.objects.s3;
 
 import java.net.ProxySelector;
-import java.net.SocketException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
+import javax.net.ssl.TrustManager;
 import org.apache.hc.client5.http.impl.routing.SystemDefaultRoutePlanner;
-import org.apache.hc.core5.http.NoHttpResponseException;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -21,7 +20,6 @@ import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.client.builder.AwsClientBuilder;
 import software.amazon.awssdk.awscore.client.builder.AwsSyncClientBuilder;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
-import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.http.SdkHttpClient;
@@ -29,9 +27,9 @@ import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.retries.DefaultRetryStrategy;
-import software.amazon.awssdk.retries.api.RetryStrategy;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.endpoints.S3EndpointProvider;
 import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.services.sts.auth.StsWebIdentityTokenFileCredentialsProvider;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
@@ -42,12 +40,11 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
  */
 final class S3Clients implements AutoCloseable {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-    private static final int ATTEMPTS = 3;
 
     /** Servers close idle connections, some after a few seconds. */
     private static final Duration MAX_IDLE = Duration.ofSeconds(4);
 
-    /** Bounds a request that keeps making progress. It is enough for a pack at 0.08 MB/s. */
+    /** Bounds all attempts of a request that keeps making progress. It is enough for a pack at 0.08 MB/s. */
     private static final Duration MAX_REQUEST = Duration.ofMinutes(8);
 
     private final S3Settings settings;
@@ -59,12 +56,24 @@ final class S3Clients implements AutoCloseable {
         this.settings = settings;
         this.environment = environment;
         // Many stores other than AWS reject the SDK's default checksums and chunked encoding.
-        s3 = own(configured(S3Client.builder(), settings.endpoint(), credentials())
+        s3 = own(configured(builderFor(settings.endpoint()), credentials())
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-                .serviceConfiguration(options -> options.pathStyleAccessEnabled(settings.endpoint() != null)
-                        .chunkedEncodingEnabled(false))
+                .serviceConfiguration(options ->
+                        options.pathStyleAccessEnabled(settings.usesPathStyle()).chunkedEncodingEnabled(false))
                 .build());
+    }
+
+    private static S3ClientBuilder builderFor(@Nullable URI endpoint) {
+        if (endpoint == null || endpoint.getHost() != null) {
+            return S3Client.builder().endpointOverride(endpoint);
+        }
+        // A URI has no host if the name contains an underscore. The builder rejects that, but the SDK's rules do not.
+        S3EndpointProvider rules = S3EndpointProvider.defaultProvider();
+        return S3Client.builder()
+                .endpointOverride(URI.create(endpoint.getScheme() + "://unused.invalid"))
+                .endpointProvider(request -> rules.resolveEndpoint(
+                        request.toBuilder().endpoint(endpoint.toString()).build()));
     }
 
     S3Client s3() {
@@ -98,8 +107,7 @@ final class S3Clients implements AutoCloseable {
         Path tokenFile = Path.of(required("AWS_WEB_IDENTITY_TOKEN_FILE"));
         String endpoint = environment.get("AWS_ENDPOINT_URL_STS");
         StsClient sts = own(configured(
-                        StsClient.builder(),
-                        endpoint == null ? null : URI.create(endpoint),
+                        StsClient.builder().endpointOverride(endpoint == null ? null : URI.create(endpoint)),
                         AnonymousCredentialsProvider.create())
                 .build());
         return own(StsWebIdentityTokenFileCredentialsProvider.builder()
@@ -111,17 +119,14 @@ final class S3Clients implements AutoCloseable {
     }
 
     private <B extends AwsClientBuilder<B, ?> & AwsSyncClientBuilder<B, ?>> B configured(
-            B builder, @Nullable URI endpoint, AwsCredentialsProvider credentials) {
-        if (endpoint != null) {
-            builder.endpointOverride(endpoint);
-        }
+            B builder, AwsCredentialsProvider credentials) {
         return builder.region(Region.of(settings.region()))
                 .credentialsProvider(credentials)
                 .defaultsMode(DefaultsMode.STANDARD)
                 .httpClient(own(httpClient()))
                 .overrideConfiguration(options -> options.defaultProfileFile(noProfile())
                         .apiCallTimeout(MAX_REQUEST)
-                        .retryStrategy(retries()));
+                        .retryStrategy(Retries.strategy()));
     }
 
     private SdkHttpClient httpClient() {
@@ -130,32 +135,17 @@ final class S3Clients implements AutoCloseable {
                 .connectionTimeout(CONNECT_TIMEOUT)
                 .connectionMaxIdleTime(MAX_IDLE)
                 .socketTimeout(interval);
+        Path authorities = settings.options().authorities();
+        if (authorities != null) {
+            TrustManager[] managers = Authorities.including(authorities);
+            client.tlsTrustManagersProvider(() -> managers);
+        }
         // The SDK reads only http.proxyHost and HTTP_PROXY. The JVM's selector also supports https.proxyHost.
         ProxyConfiguration proxy = ProxyConfiguration.builder().build();
         if (proxy.host() == null || proxy.port() <= 0) {
             client.httpRoutePlanner(new SystemDefaultRoutePlanner(ProxySelector.getDefault()));
         }
         return new WriteTimeoutClient(client.build(), interval);
-    }
-
-    /**
-     * In normal operation, S3 answers some requests with 500 or 503, or closes a pooled connection. Other failures are
-     * left to the caller, so that it notices an outage at once.
-     */
-    private static RetryStrategy retries() {
-        return DefaultRetryStrategy.standardStrategyBuilder()
-                .useClientDefaults(false)
-                .maxAttempts(ATTEMPTS)
-                .retryOnException(failure ->
-                        failure instanceof AwsServiceException e && (e.statusCode() == 500 || e.statusCode() == 503))
-                .retryOnException(S3Clients::isClosedConnection)
-                .build();
-    }
-
-    /** The subclasses of SocketException mean that no connection was established. */
-    private static boolean isClosedConnection(Throwable failure) {
-        Throwable cause = failure.getCause();
-        return cause instanceof NoHttpResponseException || (cause != null && cause.getClass() == SocketException.class);
     }
 
     private static ProfileFile noProfile() {

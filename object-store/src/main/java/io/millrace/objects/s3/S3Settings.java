@@ -17,7 +17,13 @@ import org.jspecify.annotations.Nullable;
  * @param timeout the maximum time for which a request may make no progress
  */
 public record S3Settings(
-        String bucket, String prefix, @Nullable URI endpoint, String region, String credentials, Duration timeout) {
+        String bucket,
+        String prefix,
+        @Nullable URI endpoint,
+        String region,
+        String credentials,
+        S3Options options,
+        Duration timeout) {
     /** The sources of credentials. The first is the default. Only the last two call a metadata address. */
     public static final List<String> CREDENTIALS = List.of("keys", "web-identity", "container", "instance");
 
@@ -25,11 +31,10 @@ public record S3Settings(
 
     private static final Pattern URL =
             Pattern.compile("s3://([a-z0-9][a-z0-9._-]{1,61}[a-z0-9])((?:/[\\w=-][\\w=.-]{0,63}){0,12})/?");
-    private static final Pattern ENDPOINT =
-            Pattern.compile("https?://([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:]+])(:\\d{1,5})?/?");
+    private static final Pattern ENDPOINT = Pattern.compile("https?://([\\w.-]+|\\[[0-9A-Fa-f:]+])(?::(\\d{1,5}))?/?");
 
     /** Parses the settings, or throws {@link IllegalArgumentException}. An empty endpoint is AWS. */
-    public static S3Settings of(String url, String endpoint, String region, String credentials) {
+    public static S3Settings of(String url, String endpoint, String region, String credentials, S3Options options) {
         Matcher parts = parts(url);
         if (!endpoint.isEmpty() && !isEndpoint(endpoint)) {
             throw new IllegalArgumentException(
@@ -50,11 +55,21 @@ public record S3Settings(
                 endpoint.isEmpty() ? null : URI.create(endpoint),
                 region,
                 credentials,
+                options,
                 TIMEOUT);
     }
 
+    boolean usesPathStyle() {
+        return switch (options.addressing()) {
+            case AUTO -> endpoint != null;
+            case PATH -> true;
+            case VIRTUAL_HOSTED -> false;
+        };
+    }
+
     private static boolean isEndpoint(String text) {
-        return ENDPOINT.matcher(text).matches() && URI.create(text).getPort() <= 65_535;
+        Matcher parts = ENDPOINT.matcher(text);
+        return parts.matches() && (parts.group(2) == null || Integer.parseInt(parts.group(2)) <= 65_535);
     }
 
     public static String normalizedUrl(String url) {

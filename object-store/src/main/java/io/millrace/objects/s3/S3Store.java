@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
+import java.security.cert.CertPathBuilderException;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -30,8 +31,10 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.ObjectStorageClass;
+import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
+import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 import software.amazon.awssdk.services.sts.model.StsException;
 
 /** Stores objects in a bucket of S3 or of a compatible server. Thread-safe. */
@@ -50,7 +53,7 @@ public final class S3Store implements ObjectStore {
         this.bucket = settings.bucket();
     }
 
-    /** Sends no request. Throws {@link IllegalArgumentException} if a variable of the credentials is not set. */
+    /** Sends no request. Throws {@link IllegalArgumentException} if credentials or certificates are missing. */
     public static ObjectStore open(S3Settings settings, Map<String, String> environment) {
         return new S3Store(settings, new S3Clients(settings, environment));
     }
@@ -68,8 +71,19 @@ public final class S3Store implements ObjectStore {
                 () -> new ByteArrayInputStream(heap.array(), heap.arrayOffset() + heap.position(), heap.remaining()),
                 heap.remaining(),
                 "application/octet-stream");
-        String path = path(key);
-        call("write", key, () -> s3.putObject(to -> to.bucket(bucket).key(path).contentMD5(checksum), body));
+        PutObjectRequest request = upload().key(path(key)).contentMD5(checksum).build();
+        call("write", key, () -> s3.putObject(request, body));
+    }
+
+    private PutObjectRequest.Builder upload() {
+        PutObjectRequest.Builder request = PutObjectRequest.builder().bucket(bucket);
+        String keyId = settings.options().kmsKeyId();
+        return switch (settings.options().encryption()) {
+            case BUCKET_DEFAULT -> request;
+            case SSE_S3 -> request.serverSideEncryption(ServerSideEncryption.AES256);
+            case SSE_KMS ->
+                request.serverSideEncryption(ServerSideEncryption.AWS_KMS).ssekmsKeyId(keyId.isEmpty() ? null : keyId);
+        };
     }
 
     @Override
@@ -233,7 +247,7 @@ public final class S3Store implements ObjectStore {
         try {
             return request.get();
         } catch (S3Exception e) {
-            throw refused(failure(action, key), key, e);
+            throw Refusals.explain(settings, failure(action, key), key, e);
         } catch (StsException e) {
             throw new ObjectStoreException(
                     e.statusCode() < 500 ? Kind.DENIED : Kind.UNAVAILABLE,
@@ -244,51 +258,16 @@ public final class S3Store implements ObjectStore {
             while (cause.getCause() != null && !(cause instanceof ObjectStoreException)) {
                 cause = cause.getCause();
             }
+            String reason = cause instanceof CertPathBuilderException
+                    ? "the server's certificate is not trusted. Add its CA to object-store.authorities"
+                    : cause.toString();
             throw cause instanceof ObjectStoreException own
                     ? own
-                    : new ObjectStoreException(Kind.UNAVAILABLE, failure(action, key) + cause, e);
+                    : new ObjectStoreException(Kind.UNAVAILABLE, failure(action, key) + reason, e);
         }
     }
 
     private String failure(String action, String key) {
         return "Cannot " + action + " " + key + " in " + this + ": ";
-    }
-
-    private ObjectStoreException refused(String failure, String key, S3Exception e) {
-        String code = Objects.requireNonNullElse(e.awsErrorDetails().errorCode(), "status " + e.statusCode());
-        Kind kind = Kind.DENIED;
-        String reason;
-        switch (code) {
-            case "NoSuchKey" -> {
-                return ObjectStoreException.missing(key);
-            }
-            case "InvalidRange" -> {
-                return ObjectStoreException.damaged(key, "it ends before the requested bytes");
-            }
-            case "NoSuchBucket" -> {
-                kind = Kind.NO_STORE;
-                reason = "the bucket does not exist. Create it, or correct object-store.url";
-            }
-            case "PermanentRedirect", "AuthorizationHeaderMalformed" -> {
-                kind = Kind.NO_STORE;
-                reason = "the bucket is not in region " + settings.region() + ". Correct object-store.region";
-            }
-            case "InvalidAccessKeyId", "SignatureDoesNotMatch", "ExpiredToken", "InvalidToken" ->
-                reason = "the credentials are wrong or have expired (" + code + "). Check those that"
-                        + " object-store.authentication selects: " + settings.credentials();
-            case "RequestTimeTooSkewed" -> reason = "the clocks of the broker and the store differ. Synchronize them";
-            case "InvalidObjectState" ->
-                reason = "the object is archived. Remove the bucket's lifecycle rule, and move its objects back to a"
-                        + " storage class that can be read immediately";
-            case "AccessDenied" ->
-                reason = "access is denied. The credentials need s3:GetObject, s3:PutObject, s3:DeleteObject and"
-                        + " s3:ListBucket";
-            default -> {
-                kind = e.statusCode() == 401 || e.statusCode() == 403 ? Kind.DENIED : Kind.UNAVAILABLE;
-                reason = "the server answered " + code + " ("
-                        + Objects.requireNonNullElse(e.awsErrorDetails().errorMessage(), "no message") + ")";
-            }
-        }
-        return new ObjectStoreException(kind, failure + reason, e);
     }
 }

@@ -10,7 +10,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
 import io.millrace.backup.v1.PackIndex;
 import io.millrace.objects.fixture.FaultyStore;
-import io.millrace.objects.fixture.FaultyStore.Operation;
 import io.millrace.objects.format.Manifest.ShardSnapshot;
 import io.millrace.objects.store.DirectoryStore;
 import io.millrace.objects.store.ObjectStoreException;
@@ -207,15 +206,10 @@ class RepositoryTest {
     }
 
     @Test
-    void triesAWriteThreeTimes() {
-        store.fail(Operation.PUT, "/packs/", 1);
-        store.loseResponses(Operation.PUT, "/packs/", 1);
-        putSmallPack();
-        assertThat(repository.packs()).hasSize(1);
-
+    void leavesRetriesToTheStore() {
         FaultyStore.Rule outage = store.outage();
         assertFails(Kind.UNAVAILABLE, "Injected", this::putSmallPack);
-        assertThat(outage.hits()).isEqualTo(3);
+        assertThat(outage.hits()).isOne();
     }
 
     @Test

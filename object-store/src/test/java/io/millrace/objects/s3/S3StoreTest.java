@@ -8,21 +8,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.millrace.objects.StoreSettings;
+import io.millrace.objects.format.ObjectId;
+import io.millrace.objects.format.PackWriter;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStore;
 import io.millrace.objects.store.ObjectStoreContract;
 import io.millrace.objects.store.ObjectStoreException.Kind;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
@@ -31,6 +40,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.retries.api.AcquireInitialTokenRequest;
+import software.amazon.awssdk.retries.api.RefreshRetryTokenRequest;
+import software.amazon.awssdk.retries.api.RefreshRetryTokenResponse;
+import software.amazon.awssdk.retries.api.RetryStrategy;
+import software.amazon.awssdk.retries.api.RetryToken;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 
 @Timeout(120)
 class S3StoreTest extends ObjectStoreContract {
@@ -79,6 +95,9 @@ class S3StoreTest extends ObjectStoreContract {
         "403, AccessDenied, DENIED, s3:ListBucket",
         "403, InvalidObjectState, DENIED, the object is archived",
         "403, RequestTimeTooSkewed, DENIED, clocks",
+        "403, QuotaExceeded, FULL, the object store is full (QuotaExceeded: from the mock)",
+        "400, XMinioAdminBucketQuotaExceeded, FULL, the object store is full",
+        "507, Unknown, FULL, the object store is full",
         "404, NoSuchBucket, NO_STORE, the bucket does not exist",
         "301, PermanentRedirect, NO_STORE, object-store.region",
         "404, PageOfAProxy, UNAVAILABLE, PageOfAProxy"
@@ -89,13 +108,60 @@ class S3StoreTest extends ObjectStoreContract {
     }
 
     @Test
-    void repeatsARequestTwiceIfTheServerIsBusy() {
+    void repeatsARequestIfTheServerIsBusy() {
         store.put("a/b", text("x"));
         server.script.addAll(List.of(error(503, "SlowDown"), error(500, "InternalError")));
         assertThat(store.page("a", "")).hasSize(1);
 
-        server.script.addAll(Collections.nCopies(3, error(503, "SlowDown")));
-        assertFails(Kind.UNAVAILABLE, "SlowDown", () -> store.get("a/b", 0, 1));
+        server.script.addAll(Collections.nCopies(Retries.ATTEMPTS + 1, error(502, "BadGateway")));
+        assertFails(
+                Kind.UNAVAILABLE,
+                "BadGateway",
+                () -> new Repository(store, "a").putPack(new ObjectId(1, 1), new PackWriter()));
+        assertThat(server.script).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"503, SlowDown", "503, SlowDownWrite", "429, TooManyRequests"})
+    void doublesItsDelayWhileItIsThrottled(int status, String code) {
+        Throwable throttled = S3Exception.builder()
+                .statusCode(status)
+                .awsErrorDetails(AwsErrorDetails.builder().errorCode(code).build())
+                .build();
+        RetryStrategy retries = Retries.strategy();
+        RetryToken token = retries.acquireInitialToken(AcquireInitialTokenRequest.create("test"))
+                .token();
+        for (int millis : List.of(500, 1_000, 2_000)) {
+            RefreshRetryTokenResponse retry = retries.refreshRetryToken(RefreshRetryTokenRequest.builder()
+                    .token(token)
+                    .failure(throttled)
+                    .build());
+            assertThat(retry.delay()).isGreaterThanOrEqualTo(Duration.ofMillis(millis));
+            token = retry.token();
+        }
+    }
+
+    /** The JDK's HTTP server always asks for the body, so this test uses a socket. */
+    @Test
+    void keepsTheReasonIfAnUploadIsRefusedBeforeItsBody() throws Exception {
+        String error = "<Error><Code>AccessDenied</Code><Message>by a policy</Message></Error>";
+        try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+                ObjectStore refusing = new StoreSettings(
+                                "s3://backups", "http://127.0.0.1:" + listener.getLocalPort(), "us-east-1", "keys")
+                        .open(KEYS)) {
+            listener.setSoTimeout(60_000);
+            Future<?> upload = CompletableFuture.runAsync(() ->
+                    assertFails(Kind.DENIED, "by a policy", () -> refusing.put("a/b", ByteBuffer.allocate(16 << 20))));
+            try (Socket socket = listener.accept()) {
+                BufferedReader request = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
+                List<String> headers =
+                        request.lines().takeWhile(line -> !line.isEmpty()).toList();
+                String response = "HTTP/1.1 403 Forbidden\r\nContent-Length: " + error.length() + "\r\n\r\n" + error;
+                socket.getOutputStream().write(response.getBytes(UTF_8));
+                assertThat(headers).contains("Expect: 100-continue");
+            }
+            upload.get();
+        }
     }
 
     @Test
@@ -148,7 +214,13 @@ class S3StoreTest extends ObjectStoreContract {
         Semaphore testEnded = new Semaphore(0);
         server.script.add(exchange -> testEnded.acquireUninterruptibly());
         S3Settings settings = new S3Settings(
-                "backups", "", URI.create(server.endpoint()), "us-east-1", "keys", Duration.ofMillis(400));
+                "backups",
+                "",
+                URI.create(server.endpoint()),
+                "us-east-1",
+                "keys",
+                S3Options.DEFAULTS,
+                Duration.ofMillis(400));
         try (ObjectStore impatient = S3Store.open(settings, KEYS)) {
             assertFails(Kind.UNAVAILABLE, server.endpoint(), () -> impatient.get("a/b", 0, 1));
         } finally {

@@ -3,8 +3,10 @@ package io.millrace.objects.s3;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.tls.Pem;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
@@ -30,6 +32,11 @@ final class TrustedCertificate implements AutoCloseable {
         assertThat(keytool.waitFor()).as(output).isZero();
         System.setProperty("javax.net.ssl.trustStore", file.toString());
         System.setProperty("javax.net.ssl.trustStorePassword", PASSWORD);
+    }
+
+    String pem() throws Exception {
+        return Pem.text((X509Certificate)
+                KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray()).getCertificate("mykey"));
     }
 
     SSLContext serverContext() throws Exception {

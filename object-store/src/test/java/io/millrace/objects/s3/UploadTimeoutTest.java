@@ -68,7 +68,14 @@ class UploadTimeoutTest {
 
     private static ObjectStore open(MockS3 server) {
         return S3Store.open(
-                new S3Settings(MockS3.BUCKET, "", URI.create(server.endpoint()), "us-east-1", "keys", TIMEOUT),
+                new S3Settings(
+                        MockS3.BUCKET,
+                        "",
+                        URI.create(server.endpoint()),
+                        "us-east-1",
+                        "keys",
+                        S3Options.DEFAULTS,
+                        TIMEOUT),
                 Map.of("AWS_ACCESS_KEY_ID", "testkey", "AWS_SECRET_ACCESS_KEY", "testsecret"));
     }
 }

@@ -4,6 +4,7 @@ import io.millrace.broker.cluster.Address;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.BrokerDetails;
 import io.millrace.objects.StoreSettings;
+import io.millrace.objects.s3.S3Options;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -310,10 +311,20 @@ public final class ConfigLoader {
                             url.contains(":/") ? url : absolute(url).toString(),
                             value(Settings.OBJECT_STORE_ENDPOINT),
                             value(Settings.OBJECT_STORE_REGION),
-                            authentication);
+                            authentication,
+                            s3Options());
         } catch (IllegalArgumentException e) {
             throw Settings.OBJECT_STORE_URL.refused(String.valueOf(e.getMessage()));
         }
+    }
+
+    private S3Options s3Options() {
+        String authorities = value(Settings.OBJECT_STORE_AUTHORITIES);
+        return new S3Options(
+                value(Settings.OBJECT_STORE_ADDRESSING),
+                authorities.isEmpty() ? null : absolute(authorities),
+                value(Settings.OBJECT_STORE_ENCRYPTION),
+                value(Settings.OBJECT_STORE_KMS_KEY_ID));
     }
 
     private BrokerConfig.Oidc oidc() {

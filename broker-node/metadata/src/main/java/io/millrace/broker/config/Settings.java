@@ -1,5 +1,6 @@
 package io.millrace.broker.config;
 
+import io.millrace.objects.s3.S3Options;
 import java.time.Duration;
 import java.util.List;
 
@@ -505,10 +506,8 @@ public final class Settings {
             "",
             "Where the cluster stores backups and offloads old records: s3://bucket/prefix, or an existing directory"
                     + " that all brokers share. Use the same value on all brokers. Empty means no backups.");
-    public static final Setting<String> OBJECT_STORE_ENDPOINT = Setting.text(
-            "object-store.endpoint",
-            "",
-            "URL of an S3-compatible server, which is addressed in path style. Empty means Amazon S3.");
+    public static final Setting<String> OBJECT_STORE_ENDPOINT =
+            Setting.text("object-store.endpoint", "", "URL of an S3-compatible server. Empty means Amazon S3.");
     public static final Setting<String> OBJECT_STORE_REGION =
             Setting.text("object-store.region", "us-east-1", "Region of the S3 bucket.");
     public static final Setting<StoreCredentials> OBJECT_STORE_AUTHENTICATION = Setting.choice(
@@ -518,6 +517,27 @@ public final class Settings {
             "Source of the S3 credentials. keys reads AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from the environment."
                     + " web-identity uses the token file of a Kubernetes service account. container and instance query"
                     + " the metadata service of ECS and of EC2.");
+    public static final Setting<S3Options.Addressing> OBJECT_STORE_ADDRESSING = Setting.choice(
+            "object-store.addressing",
+            S3Options.Addressing.class,
+            "auto",
+            "Whether S3 requests name the bucket in the path or in the host name. auto uses the path if"
+                    + " object-store.endpoint is set. The path is always used with an IP address, and for a bucket"
+                    + " whose name is not valid in a host name.");
+    public static final Setting<String> OBJECT_STORE_AUTHORITIES = Setting.text(
+            "object-store.authorities",
+            "",
+            "PEM file with the CA certificates to trust for the S3 server, in addition to those of the JVM. It is read"
+                    + " at startup.");
+    public static final Setting<S3Options.Encryption> OBJECT_STORE_ENCRYPTION = Setting.choice(
+            "object-store.encryption",
+            S3Options.Encryption.class,
+            "bucket-default",
+            "Server-side encryption that uploads to S3 request. bucket-default sends no encryption header.");
+    public static final Setting<String> OBJECT_STORE_KMS_KEY_ID = Setting.text(
+            "object-store.kms-key-id",
+            "",
+            "ID, alias or ARN of the key for object-store.encryption=sse-kms. Empty means the server's default key.");
     public static final Setting<Duration> BACKUP_INTERVAL = Setting.duration(
             "backup.interval",
             Duration.ofMillis(100),
@@ -577,6 +597,10 @@ public final class Settings {
             OBJECT_STORE_ENDPOINT,
             OBJECT_STORE_REGION,
             OBJECT_STORE_AUTHENTICATION,
+            OBJECT_STORE_ADDRESSING,
+            OBJECT_STORE_AUTHORITIES,
+            OBJECT_STORE_ENCRYPTION,
+            OBJECT_STORE_KMS_KEY_ID,
             BACKUP_INTERVAL,
             BACKUP_RETENTION,
             MIRROR_SOURCES,

@@ -8,6 +8,7 @@ import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.BrokerDetails;
 import io.millrace.objects.StoreSettings;
+import io.millrace.objects.s3.S3Options;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -165,6 +166,25 @@ final class ConfigLoaderTest {
                         loader().set("object-store.url=s3://key:s3cret@bucket").load())
                 .withMessageContaining("object-store.url")
                 .withMessageNotContaining("s3cret");
+    }
+
+    @Test
+    void readsTheOptionsOfS3() {
+        ConfigLoader loader = loader().set("object-store.url=s3://bucket")
+                .set("object-store.addressing=virtual-hosted")
+                .set("object-store.authorities=/etc/ca.pem")
+                .set("object-store.kms-key-id=alias/backups");
+        assertThatExceptionOfType(ConfigException.class)
+                .isThrownBy(loader::load)
+                .withMessageContaining("requires object-store.encryption=sse-kms");
+
+        S3Options options = new S3Options(
+                S3Options.Addressing.VIRTUAL_HOSTED,
+                Path.of("/etc/ca.pem"),
+                S3Options.Encryption.SSE_KMS,
+                "alias/backups");
+        assertThat(loader.set("object-store.encryption=sse-kms").load().backup().store())
+                .isEqualTo(new StoreSettings("s3://bucket", "", "us-east-1", "keys", options));
     }
 
     @Test
