@@ -121,6 +121,10 @@ data-directory: /var/lib/millrace
 # all brokers share. Use the same value on all brokers. Empty means no backups.
 #object-store.url:
 
+# A second location with repositories to restore and read from, which may be read-only. It has the same
+# endpoint and credentials as object-store.url. Use the same value on all brokers.
+#object-store.source-url:
+
 # URL of an S3-compatible server. Empty means Amazon S3.
 #object-store.endpoint:
 
@@ -152,6 +156,10 @@ data-directory: /var/lib/millrace
 
 # How far back a restore can go. Deleted records stay in the object store for this time.
 #backup.retention: 7d
+
+# Time between two verifications of the newest restore point. Each reads its snapshots, and a sample of about
+# 128 MiB of its records.
+#backup.verify-interval: 1h
 
 # Directory with a Kafka client properties file, NAME.properties, for each cluster that links may copy from.
 # All brokers need the same files. Empty means that no link can be created.

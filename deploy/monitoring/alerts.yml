@@ -229,9 +229,26 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Backups or their garbage collection have been failing for 5 minutes.'
+          summary: 'Backups, their verification or their garbage collection have been failing for 5 minutes.'
           description: 'Without uploads no records are offloaded, and the disks fill up.'
           runbook: docs/operate/runbook.md#millracebackupfails
+      - alert: MillraceBackupUnverified
+        expr: 'millrace_backup_verification_age_seconds > 2 * millrace_backup_verify_interval_seconds + 900'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'No restore point was verified for {{ $value | humanizeDuration }}.'
+          description: 'Damage in the object store would go unnoticed.'
+          runbook: docs/operate/runbook.md#millracebackupunverified
+      - alert: MillraceBackupDamaged
+        expr: 'millrace_backup_damaged == 1'
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The last verification found missing or damaged objects in the newest restore point.'
+          description: 'A restore would lack records, and offloaded ones may be unreadable.'
+          runbook: docs/operate/runbook.md#millracebackupdamaged
       - alert: MillraceBackupFenced
         expr: 'millrace_backup_fenced == 1'
         labels:

@@ -1,6 +1,7 @@
 package io.millrace.client;
 
 import io.millrace.v1.BackupStatus;
+import io.millrace.v1.BackupVerification;
 import io.millrace.v1.RepositoryInfo;
 import io.millrace.v1.RestoreBackupRequest;
 import io.millrace.v1.RestorePoint;
@@ -42,7 +43,22 @@ final class BackupWire {
                 wire.getDeadBytes(),
                 wire.getIntervalMillis(),
                 wire.getRetentionMillis(),
-                wire.hasRestore() ? progress(wire.getRestore()) : null);
+                wire.hasRestore() ? progress(wire.getRestore()) : null,
+                wire.getNewestAgeMillis(),
+                wire.hasVerification() ? verification(wire.getVerification()) : null,
+                wire.getDependenciesList().stream()
+                        .map(one ->
+                                new Backups.Dependency(one.getRepository(), one.getRemainingBytes(), one.getLocked()))
+                        .toList());
+    }
+
+    private static Backups.Verification verification(BackupVerification wire) {
+        return new Backups.Verification(
+                wire.getRestorePoint(),
+                wire.getAgeMillis(),
+                wire.getCheckedBytes(),
+                wire.getTotalBytes(),
+                wire.getDamaged());
     }
 
     static Backups.RestorePoint point(RestorePoint wire) {

@@ -14,6 +14,7 @@ import io.millrace.v1.ListRestorePointsResponse;
 import io.millrace.v1.PruneBackupsRequest;
 import io.millrace.v1.TestObjectStoreRequest;
 import io.millrace.v1.TestObjectStoreResponse;
+import io.millrace.v1.VerifyBackupRequest;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,11 +63,14 @@ public final class Backups {
      * @param oldest null, as {@code newest} is, if there is no restore point
      * @param lagMillis the age of the oldest change that is in no restore point
      * @param backlogBytes what the last backup could not upload
-     * @param error why backups or garbage collection fail; empty: they do not
+     * @param error why backups, their verification or garbage collection fail; empty: they do not
      * @param pendingErasures the number of topics whose erased records are still in the object store
      * @param liveBytes of records that the newest restore point uses, as of the last garbage collection
      * @param deadBytes of other records
      * @param restore the cluster's latest restore
+     * @param newestAgeMillis the age of the newest restore point. It grows while the cluster is idle
+     * @param verification null: no restore point was verified yet
+     * @param dependencies the other repositories that the cluster still needs
      */
     public record Status(
             State state,
@@ -84,7 +88,69 @@ public final class Backups {
             long deadBytes,
             long intervalMillis,
             long retentionMillis,
-            Restore.@Nullable Progress restore) {}
+            Restore.@Nullable Progress restore,
+            long newestAgeMillis,
+            @Nullable Verification verification,
+            List<Dependency> dependencies) {
+        /** Creates a status without a verification or dependencies. */
+        public Status(
+                State state,
+                String url,
+                String repository,
+                @Nullable RestorePoint oldest,
+                @Nullable RestorePoint newest,
+                long lagMillis,
+                long backlogBytes,
+                String error,
+                @Nullable Instant errorSince,
+                int pendingErasures,
+                List<Lock> locks,
+                long liveBytes,
+                long deadBytes,
+                long intervalMillis,
+                long retentionMillis,
+                Restore.@Nullable Progress restore) {
+            this(
+                    state,
+                    url,
+                    repository,
+                    oldest,
+                    newest,
+                    lagMillis,
+                    backlogBytes,
+                    error,
+                    errorSince,
+                    pendingErasures,
+                    locks,
+                    liveBytes,
+                    deadBytes,
+                    intervalMillis,
+                    retentionMillis,
+                    restore,
+                    0,
+                    null,
+                    List.of());
+        }
+    }
+
+    /**
+     * The last verification of the newest restore point, by {@link #verify} or by the cluster's periodic sample.
+     *
+     * @param checkedBytes of records; less than {@code totalBytes} for a sample
+     */
+    public record Verification(
+            long restorePoint, long ageMillis, long checkedBytes, long totalBytes, boolean damaged) {}
+
+    /** How many bytes of records a running verification has read. */
+    public record VerifyProgress(long checkedBytes, long totalBytes) {}
+
+    /**
+     * The source of a restore, or a former repository of the cluster. It must not be deleted.
+     *
+     * @param remainingBytes of records that are not copied yet. 0: only earlier restore points need it. -1: unknown
+     * @param locked false: the store has refused the lock, so the cluster that writes there may delete these records
+     */
+    public record Dependency(String repository, long remainingBytes, boolean locked) {}
 
     /**
      * Keeps all objects up to a restore point from garbage collection.
@@ -172,7 +238,37 @@ public final class Backups {
         }
     }
 
-    /** Verifies a restore point and returns what restoring it would do. Changes nothing. */
+    /** Verifies the newest restore point. */
+    public Restore.Plan verify() {
+        return verify("", null, progress -> {});
+    }
+
+    /**
+     * Reads every object of a restore point, without a timeout. Returns its content, with the records that are missing or
+     * damaged. A damaged manifest or snapshot fails with CORRUPT.
+     *
+     * @param repository empty: this cluster's, or else the only one that has restore points
+     * @param at selects the newest restore point at or before this time; null: the newest of all
+     */
+    public Restore.Plan verify(String repository, @Nullable Instant at, Consumer<VerifyProgress> progress) {
+        VerifyBackupRequest.Builder request = VerifyBackupRequest.newBuilder().setRepository(repository);
+        if (at != null) {
+            request.setAtMillis(at.toEpochMilli());
+        }
+        List<Restore.Plan> results = new ArrayList<>();
+        brokers.stream(BackupCalls.VERIFY, request.build(), response -> {
+            if (response.hasResult()) {
+                results.add(BackupWire.plan(response.getResult()));
+            } else if (response.hasProgress()) {
+                progress.accept(new VerifyProgress(
+                        response.getProgress().getCheckedBytes(),
+                        response.getProgress().getTotalBytes()));
+            }
+        });
+        return results.get(0);
+    }
+
+    /** Returns what a restore would do. It checks that the objects exist, but reads no records, and changes nothing. */
     public Restore.Plan plan(Restore restore) {
         List<Restore.Plan> plans = new ArrayList<>();
         brokers.stream(

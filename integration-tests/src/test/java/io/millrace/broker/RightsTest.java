@@ -153,6 +153,7 @@ final class RightsTest {
         all.put("PruneBackups", "{}");
         all.put("InitRepository", "{}");
         all.put("RestoreBackup", "{topic: 'NAME'}");
+        all.put("VerifyBackup", "{}");
         all.put("CancelRestore", "{}");
         all.put("TestObjectStore", "{}");
         all.put("CreateLink", "{name: 'NAME', source: 'NAME', topics: ['NAME'], dry_run: true}");

@@ -17,6 +17,8 @@ import io.millrace.tiered.restore.RestorePlan;
 import io.millrace.tiered.restore.RestoreProgress;
 import io.millrace.tiered.restore.RestoreRequest;
 import io.millrace.tiered.restore.Restores;
+import io.millrace.tiered.restore.Verifications;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -32,7 +34,11 @@ public final class TieredStorage {
 
     /** What a broker with an object store has. */
     public record Parts(
-            Repositories repositories, StoreRegistration registration, BackupCommands commands, Restores restores) {}
+            Repositories repositories,
+            StoreRegistration registration,
+            BackupCommands commands,
+            Restores restores,
+            Verifications verifications) {}
 
     /** @param parts null: the broker has no object store */
     public TieredStorage(Supplier<ClusterImage> image, @Nullable Parts parts) {
@@ -89,6 +95,12 @@ public final class TieredStorage {
     public StoreInspection inspection(Caller caller) {
         requireAdministrator(caller);
         return new StoreInspection(parts().repositories());
+    }
+
+    /** See {@link Verifications#verify}. */
+    public RestorePlan verify(Caller caller, String repository, @Nullable Instant at, Verifications.Listener listener) {
+        requireAdministrator(caller);
+        return parts().verifications().verify(repository, at, listener);
     }
 
     /** See {@link Restores#plan}. */

@@ -12,6 +12,7 @@ import picocli.CommandLine.Command;
             BackupStatusCommand.class,
             BackupListCommand.class,
             BackupCreateCommand.class,
+            BackupVerifyCommand.class,
             BackupRestoreCommand.class,
             BackupCancelCommand.class,
             BackupPruneCommand.class,
@@ -25,6 +26,6 @@ import picocli.CommandLine.Command;
         })
 public final class BackupCommand extends CommandGroup {
     public BackupCommand() {
-        super("missing subcommand: expected status, list, create, restore, cancel, prune or init");
+        super("missing subcommand: expected status, list, create, verify, restore, cancel, prune or init");
     }
 }

@@ -10,8 +10,9 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "prune",
-        header = "Delete all earlier restore points, to remove erased records now.",
+        header = "Delete all earlier restore points, to remove erased records or free space.",
         description = "Takes a restore point without erased records, and deletes every object that it does not need."
+                + " If the store is full, it first deletes what it can without a new restore point."
                 + " This can take several minutes. Requires an administrator.",
         footer = {"", "Examples:", "  millrace backup prune --yes", "", "Exits with 4 if a lock keeps older objects."})
 final class BackupPruneCommand extends ClientCommand {

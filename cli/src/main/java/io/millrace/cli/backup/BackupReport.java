@@ -55,6 +55,10 @@ public final class BackupReport {
                         + (status.backlogBytes() > 0
                                 ? ", " + Figures.bytes(status.backlogBytes()) + " to upload"
                                 : ""));
+        if (status.newest() != null) {
+            add(lines, "newest", "taken " + ago(status.newestAgeMillis()));
+            add(lines, "verified", verification(status));
+        }
         if (status.liveBytes() + status.deadBytes() > 0) {
             add(
                     lines,
@@ -83,11 +87,37 @@ public final class BackupReport {
                                     ? " for a restore, and deletes the lock itself"
                                     : "; if that cluster no longer exists, delete " + status.url() + "/" + lock.key()));
         }
+        status.dependencies().forEach(dependency -> add(lines, "depends on", describe(dependency)));
         Restore.Progress restore = status.restore();
         if (restore != null) {
             add(lines, "restore", describe(restore));
         }
         return lines;
+    }
+
+    private static String ago(long millis) {
+        return Figures.duration(Duration.ofMillis(millis)) + " ago";
+    }
+
+    private static String verification(Backups.Status status) {
+        Backups.Verification last = status.verification();
+        if (last == null) {
+            return "not yet; 'millrace backup verify' reads the newest restore point";
+        }
+        String read = last.checkedBytes() < last.totalBytes()
+                ? "a sample of " + Figures.bytes(last.checkedBytes())
+                : "all records";
+        return ago(last.ageMillis()) + ": restore point " + last.restorePoint()
+                + (last.damaged() ? " is damaged" : ", " + read + ", no damage");
+    }
+
+    public static String describe(Backups.Dependency dependency) {
+        long bytes = dependency.remainingBytes();
+        String need = bytes == 0
+                ? "earlier restore points need it"
+                : (bytes < 0 ? "its records" : Figures.bytes(bytes)) + " still to copy";
+        return "repository " + dependency.repository() + ": " + need
+                + (dependency.locked() ? "" : "; not locked, because it is read-only or full");
     }
 
     static String describe(Restore.Progress restore) {

@@ -2,22 +2,19 @@ package io.millrace.cli.backup;
 
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
-import io.millrace.cli.command.ListingCommand;
-import io.millrace.cli.command.ZoneOption;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Progress;
-import io.millrace.cli.output.Table;
 import io.millrace.client.Backups;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.Restore;
 import io.millrace.error.ErrorCode;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -37,32 +34,14 @@ import picocli.CommandLine.Option;
             "",
             "The restore continues if the command is interrupted. 'millrace backup cancel' ends it."
         })
-final class BackupRestoreCommand extends ListingCommand {
-    private static final int TOPICS_SHOWN = 20;
-
-    @Option(
-            names = "--from",
-            paramLabel = "REPOSITORY",
-            description = "Repository to restore from. Required if several have restore points.")
-    private String repository = "";
-
-    @Option(
-            names = "--at",
-            paramLabel = "TIME",
-            description = "Use the newest restore point at or before this time, such as 2026-03-01T09:30Z or -1h."
-                    + " Default: the newest.")
-    private @Nullable String at;
-
-    @Mixin
-    private ZoneOption zone = new ZoneOption();
-
+final class BackupRestoreCommand extends RestorePointCommand {
     @Option(names = "--topic", paramLabel = "TOPIC", description = "Restore only this topic.")
     private @Nullable String topic;
 
     @Option(names = "--as", paramLabel = "NAME", description = "New name of the topic. Default: its former name.")
     private @Nullable String newName;
 
-    @Option(names = "--dry-run", description = "Verify the restore point and print the plan. Change nothing.")
+    @Option(names = "--dry-run", description = "Check that the objects exist, and print the plan. Change nothing.")
     private boolean isDryRun;
 
     @Option(
@@ -84,13 +63,12 @@ final class BackupRestoreCommand extends ListingCommand {
             if (topic != null) {
                 restore = Restore.topic(topic, newName == null ? topic : newName);
             }
-            if (at != null) {
-                restore = restore.at(zone.time(at));
-            }
+
         } catch (IllegalArgumentException e) {
             throw usage(String.valueOf(e.getMessage()));
         }
-        restore = restore.from(repository);
+        Instant time = time();
+        restore = (time == null ? restore : restore.at(time)).from(repository());
         restore = skipsDamaged ? restore.skippingDamaged() : restore;
         restore = withErasedRecords ? restore.withErasedRecords() : restore;
     }
@@ -171,38 +149,5 @@ final class BackupRestoreCommand extends ListingCommand {
         }
         lastError = now.error();
         line.update(now.restoredPartitions(), (double) now.restoredPartitions() / Math.max(1, now.partitions()));
-    }
-
-    private void print(Restore.Plan plan) {
-        if (isForScripts()) {
-            return;
-        }
-        print("restore point " + plan.restorePoint().number() + " of "
-                + plan.restorePoint().time() + " in repository " + plan.repository());
-        Table topics = new Table("TOPIC", ">PARTITIONS", ">QUEUES", ">RECORDS", ">SIZE");
-        plan.topics().stream()
-                .limit(TOPICS_SHOWN)
-                .forEach(one -> topics.row(
-                        one.name(),
-                        Figures.count(one.partitions()),
-                        Figures.count(one.queues()),
-                        Figures.count(one.records()),
-                        Figures.bytes(one.bytes())));
-        print(topics);
-        printRest(plan.topicCount() - TOPICS_SHOWN, "topic");
-        print(Figures.count(plan.topicCount(), "topic") + ", " + Figures.count(plan.partitions(), "partition") + ", "
-                + Figures.count(plan.records(), "record") + " (" + Figures.bytes(plan.bytes()) + "), "
-                + Figures.count(plan.groups(), "group") + ", " + Figures.count(plan.users(), "user"));
-        plan.warnings().forEach(warning -> print("warning: " + warning));
-        plan.damage()
-                .forEach(one -> print("damaged: topic " + one.topic() + ", partition " + one.partition() + ", offsets "
-                        + one.firstOffset() + " to " + one.lastOffset() + ": " + one.cause()));
-        printRest(plan.damagedRanges() - plan.damage().size(), "damaged range");
-    }
-
-    private void printRest(long count, String noun) {
-        if (count > 0) {
-            print("and " + Figures.count(count, "more " + noun));
-        }
     }
 }

@@ -9,8 +9,9 @@ import picocli.CommandLine.Command;
 @Command(
         name = "status",
         header = "Show the time range that can be restored.",
-        description = "Also shows the lag, the last error, pending erasures, locks and the latest restore. Requires the"
-                + " monitor permission.",
+        description =
+                "Also shows the lag, the last verification, errors, pending erasures, locks, other repositories that are"
+                        + " still needed, and the latest restore. Requires the monitor permission.",
         footer = {"", "Examples:", "  millrace backup status", "  millrace backup status -o json"})
 final class BackupStatusCommand extends ListingCommand {
     @Override

@@ -61,7 +61,14 @@ final class BackupHealth {
                     window + "; the changes of the last " + Figures.duration(lag) + " are not backed up",
                     SEE_STATUS);
         }
-        return Finding.ok("backup", window);
+        return status.dependencies().stream()
+                .filter(dependency -> !dependency.locked())
+                .findFirst()
+                .map(unlocked -> Finding.warning(
+                        "backup",
+                        window + "; depends on " + BackupReport.describe(unlocked),
+                        "Make sure that no cluster deletes objects there, or allow writes to its folder 'locks'."))
+                .orElseGet(() -> Finding.ok("backup", window));
     }
 
     /** @param tests by broker id */

@@ -16,6 +16,8 @@ import io.millrace.v1.RestoreBackupRequest;
 import io.millrace.v1.RestoreBackupResponse;
 import io.millrace.v1.TestObjectStoreRequest;
 import io.millrace.v1.TestObjectStoreResponse;
+import io.millrace.v1.VerifyBackupRequest;
+import io.millrace.v1.VerifyBackupResponse;
 
 /** The calls of {@code BackupService}. */
 public final class BackupCalls {
@@ -33,6 +35,8 @@ public final class BackupCalls {
             Unary.once(BackupServiceGrpc.getInitRepositoryMethod());
     public static final ServerStream<RestoreBackupRequest, RestoreBackupResponse> RESTORE =
             new ServerStream<>(BackupServiceGrpc.getRestoreBackupMethod());
+    public static final ServerStream<VerifyBackupRequest, VerifyBackupResponse> VERIFY =
+            new ServerStream<>(BackupServiceGrpc.getVerifyBackupMethod());
     public static final Unary<CancelRestoreRequest, CancelRestoreResponse> CANCEL_RESTORE =
             Unary.once(BackupServiceGrpc.getCancelRestoreMethod());
     public static final Unary<TestObjectStoreRequest, TestObjectStoreResponse> TEST_STORE =

@@ -63,7 +63,7 @@ final class BackupFencingTest {
     }
 
     @Test
-    void aCloneIsFencedKeepsItsPacksByALockAndContinuesInANewRepository() throws IOException {
+    void anIdleCloneLocksItsPacksBeforeTheyArePrunedAndContinuesInANewRepository() throws IOException {
         Repository shared;
         try (TestBroker broker = store.start(directory.resolve("original"))) {
             broker.createTopic("orders", 1);
@@ -77,7 +77,10 @@ final class BackupFencingTest {
             original.admin()
                     .deleteTopic(
                             DeleteTopicRequest.newBuilder().setName("orders").build());
-            backUp(original);
+            original.broker.tieredStorage().prune(Caller.BROKER);
+            assertThat(store.hasInPacks(shared.id(), "common-record")).isTrue();
+            assertThat(shared.manifests(0)).hasSize(2);
+
             publish(clone, "orders", "key", "record-of-the-clone");
 
             assertThatExceptionOfType(FaultException.class)

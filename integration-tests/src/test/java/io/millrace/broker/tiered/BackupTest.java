@@ -89,7 +89,7 @@ final class BackupTest {
     }
 
     @Test
-    void backupsFollowChangesAndAnIdleClusterSendsNoRequest() {
+    void backupsFollowChangesAndAnIdleIntervalSendsNoRequest() {
         try (TestBroker broker = start("backup.interval=100ms")) {
             await().until(() -> status(broker).getState() == BackupStatus.State.ACTIVE);
             awaitIdleChecks(broker);

@@ -71,6 +71,10 @@ class BackupCommandsTest {
             assertThat(run(cli, 0, "backup create")).startsWith("created restore point ");
 
             assertThat(run(cli, 0, "backup status")).contains("active", repository, "restorable    from 2");
+            assertThat(run(cli, 0, "backup verify")).contains("2 records", "no damage");
+            assertThat(json(cli, "backup verify --at " + time).get("records").asInt())
+                    .isOne();
+            assertThat(run(cli, 0, "backup status")).contains("newest        taken ", "all records, no damage");
             assertThat(run(cli, 0, "backup list")).contains(repository, "this cluster");
             assertThat(run(cli, 0, "backup list " + repository)).contains(time);
             assertThat(run(cli, 5, "backup list ../data")).contains("no repository '../data'");
@@ -94,6 +98,7 @@ class BackupCommandsTest {
             assertThat(run(cli, 1, "backup restore --topic orders --as again --dry-run"))
                     .contains("damaged: topic orders, partition 0, offsets 0 to ", "--skip-damaged");
 
+            assertThat(run(cli, 1, "backup verify")).contains("damaged: topic orders", "is missing");
             assertThat(run(cli, 0, "backup init"))
                     .contains("created repository")
                     .doesNotContain(repository);

@@ -55,6 +55,9 @@ final class JsonObjects {
         ObjectNode json = object().put("number", manifest.id().number())
                 .put("timeMillis", manifest.id().timeMillis())
                 .put("token", HexFormat.of().toHexDigits(manifest.id().token()));
+        if (manifest.shardMillis() != manifest.id().timeMillis()) {
+            json.put("shardMillis", manifest.shardMillis());
+        }
         ArrayNode repositories = json.putArray("repositories");
         manifest.repositories()
                 .forEach((number, id) ->
@@ -93,7 +96,8 @@ final class JsonObjects {
                 shards.add(
                         new ShardSnapshot(integer(entry, "shard"), parts(entry, "full"), parts(entry, "differential")));
             }
-            return new Manifest(id, repositories, parts(json, "metadata"), shards);
+            long shardMillis = json.has("shardMillis") ? number(json, "shardMillis") : id.timeMillis();
+            return new Manifest(id, shardMillis, repositories, parts(json, "metadata"), shards);
         });
     }
 

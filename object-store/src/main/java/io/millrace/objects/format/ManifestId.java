@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * Identifies a restore point. It is the name of the manifest, so a listing is enough to choose one. Immutable.
  *
  * @param number of the backup
- * @param timeMillis of the snapshot, in shard time
+ * @param timeMillis the date of the snapshot, by the system clocks of the brokers; shard time before formats 4
  * @param token the random number that the cluster committed when the backup began
  */
 public record ManifestId(long number, long timeMillis, long token) {

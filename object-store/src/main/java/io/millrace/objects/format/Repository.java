@@ -88,7 +88,7 @@ public record Repository(ObjectStore store, String id) {
     public void create(String clusterId) {
         // Some servers would create a mistyped bucket on the first write.
         store.folders();
-        put(descriptionKey(), JsonObjects.repository(id, clusterId));
+        putVerified(descriptionKey(), JsonObjects.repository(id, clusterId));
     }
 
     /** Whether the repository has its description, or at least a restore point. That is enough to read from it. */
@@ -142,7 +142,7 @@ public record Repository(ObjectStore store, String id) {
     /** Reads the description, and writes and deletes an object that no backup uses. */
     public void probe() {
         String key = id + "/probes/probe";
-        put(key, JsonObjects.repository(id, clusterId()));
+        store.put(key, JsonObjects.repository(id, clusterId()));
         delete(key);
     }
 
@@ -155,8 +155,13 @@ public record Repository(ObjectStore store, String id) {
     /** Uploads a pack, and returns its size. */
     public int putPack(ObjectId pack, PackWriter blocks) {
         ByteBuffer bytes = blocks.finish();
-        put(packKey(pack), bytes);
+        store.put(packKey(pack), bytes);
         return bytes.remaining();
+    }
+
+    /** Uploads a pack whose blocks replace others, and reads it back. */
+    public void putVerifiedPack(ObjectId pack, PackWriter blocks) {
+        putVerified(packKey(pack), blocks.finish());
     }
 
     /** Returns bytes of a pack, without verifying them. */
@@ -226,7 +231,7 @@ public record Repository(ObjectStore store, String id) {
     }
 
     public void putManifest(Manifest manifest) {
-        put(manifestKey(manifest.id()), JsonObjects.manifest(manifest));
+        putVerified(manifestKey(manifest.id()), JsonObjects.manifest(manifest));
     }
 
     public Manifest manifest(ManifestId manifestId) {
@@ -236,6 +241,18 @@ public record Repository(ObjectStore store, String id) {
             throw ObjectStoreException.damaged(key, "it contains restore point " + manifest.id());
         }
         return manifest;
+    }
+
+    /** Returns the shard time of a restore point. A damaged manifest has only its date. */
+    public long shardMillis(ManifestId point) {
+        try {
+            return manifest(point).shardMillis();
+        } catch (ObjectStoreException e) {
+            if (!e.isLoss()) {
+                throw e;
+            }
+            return point.timeMillis();
+        }
     }
 
     public boolean hasManifest(ManifestId manifest) {
@@ -258,7 +275,7 @@ public record Repository(ObjectStore store, String id) {
     }
 
     public void putLock(Lock lock) {
-        put(lockKey(lock.id()), JsonObjects.lock(lock));
+        putVerified(lockKey(lock.id()), JsonObjects.lock(lock));
     }
 
     /** Lists the locks by ascending number, without reading them. */
@@ -293,8 +310,37 @@ public record Repository(ObjectStore store, String id) {
         store.delete(key);
     }
 
-    void put(String key, ByteBuffer bytes) {
+    /** Writes an object, and reads it back. If it differs, it is deleted, and the call fails with UNAVAILABLE. */
+    void putVerified(String key, ByteBuffer bytes) {
         store.put(key, bytes);
+        if (!hasContent(key, bytes.slice())) {
+            // A damaged lock still keeps its objects.
+            if (!key.startsWith(id + "/locks/")) {
+                store.delete(key);
+            }
+            throw new ObjectStoreException(
+                    Kind.UNAVAILABLE,
+                    "Object " + key + " differs from what was uploaded. Check " + store
+                            + ", and any proxy in front of it");
+        }
+    }
+
+    private boolean hasContent(String key, ByteBuffer bytes) {
+        try {
+            for (int position = 0; position < bytes.limit(); position += PackWriter.BLOCK_BYTES) {
+                int length = Math.min(PackWriter.BLOCK_BYTES, bytes.limit() - position);
+                byte[] stored = length == bytes.limit() ? store.get(key, length) : store.get(key, position, length);
+                if (!ByteBuffer.wrap(stored).equals(bytes.slice(position, length))) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (ObjectStoreException e) {
+            if (!e.isLoss()) {
+                throw e;
+            }
+            return false;
+        }
     }
 
     private String descriptionKey() {

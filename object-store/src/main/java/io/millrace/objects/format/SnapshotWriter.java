@@ -78,7 +78,7 @@ public final class SnapshotWriter {
     private void upload() {
         byte[] bytes = part.toByteArray();
         ObjectId id = ids.get();
-        repository.put(repository.snapshotKey(id), ByteBuffer.wrap(bytes));
+        repository.putVerified(repository.snapshotKey(id), ByteBuffer.wrap(bytes));
         parts.add(new SnapshotPart(id, bytes.length, sha256(bytes)));
         part.reset();
     }

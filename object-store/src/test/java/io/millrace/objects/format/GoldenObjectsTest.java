@@ -94,13 +94,14 @@ class GoldenObjectsTest {
     @Test
     void ignoresNewFieldsAndRefusesANewerFormat() {
         Repository repository = repository();
-        repository.put("r1/repository.json", UTF_8.encode(signed("{\"format\":1,\"cluster\":\"c3\",\"new\":[]")));
+        repository.putVerified(
+                "r1/repository.json", UTF_8.encode(signed("{\"format\":1,\"cluster\":\"c3\",\"new\":[]")));
         assertThat(repository.clusterId()).isEqualTo("c3");
 
-        repository.put("r1/repository.json", UTF_8.encode(signed("{\"format\":2")));
+        repository.putVerified("r1/repository.json", UTF_8.encode(signed("{\"format\":2")));
         assertFails(Kind.NEWER_FORMAT, "Upgrade the brokers", repository::clusterId);
 
-        repository.put("r1/repository.json", UTF_8.encode(signed("{\"format\":1")));
+        repository.putVerified("r1/repository.json", UTF_8.encode(signed("{\"format\":1")));
         assertFails(Kind.DAMAGED, "field cluster", repository::clusterId);
     }
 }

@@ -191,7 +191,12 @@ public final class ConfigLoader {
                         value(Settings.REWRITE_RATE),
                         value(Settings.SCRUB_RATE),
                         value(Settings.SCRUB_INTERVAL)),
-                new BackupConfig(objectStore(), value(Settings.BACKUP_INTERVAL), value(Settings.BACKUP_RETENTION)),
+                new BackupConfig(
+                        objectStore(Settings.OBJECT_STORE_URL),
+                        objectStore(Settings.OBJECT_STORE_SOURCE_URL),
+                        value(Settings.BACKUP_INTERVAL),
+                        value(Settings.BACKUP_RETENTION),
+                        value(Settings.BACKUP_VERIFY_INTERVAL)),
                 value(Settings.MIRROR_SOURCES).isEmpty() ? null : absolute(value(Settings.MIRROR_SOURCES)),
                 new BrokerConfig.Limits(
                         Math.toIntExact(value(Settings.MAX_BATCH_BYTES)),
@@ -301,8 +306,8 @@ public final class ConfigLoader {
                 value(Settings.AMQP_KEEP_DONE_BYTES));
     }
 
-    private @Nullable StoreSettings objectStore() {
-        String url = value(Settings.OBJECT_STORE_URL);
+    private @Nullable StoreSettings objectStore(Setting<String> location) {
+        String url = value(location);
         String authentication = Settings.OBJECT_STORE_AUTHENTICATION.print(value(Settings.OBJECT_STORE_AUTHENTICATION));
         try {
             return url.isEmpty()
@@ -314,7 +319,7 @@ public final class ConfigLoader {
                             authentication,
                             s3Options());
         } catch (IllegalArgumentException e) {
-            throw Settings.OBJECT_STORE_URL.refused(String.valueOf(e.getMessage()));
+            throw location.refused(String.valueOf(e.getMessage()));
         }
     }
 

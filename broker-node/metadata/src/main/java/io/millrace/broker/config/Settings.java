@@ -506,6 +506,11 @@ public final class Settings {
             "",
             "Where the cluster stores backups and offloads old records: s3://bucket/prefix, or an existing directory"
                     + " that all brokers share. Use the same value on all brokers. Empty means no backups.");
+    public static final Setting<String> OBJECT_STORE_SOURCE_URL = Setting.text(
+            "object-store.source-url",
+            "",
+            "A second location with repositories to restore and read from, which may be read-only. It has the same"
+                    + " endpoint and credentials as object-store.url. Use the same value on all brokers.");
     public static final Setting<String> OBJECT_STORE_ENDPOINT =
             Setting.text("object-store.endpoint", "", "URL of an S3-compatible server. Empty means Amazon S3.");
     public static final Setting<String> OBJECT_STORE_REGION =
@@ -550,6 +555,13 @@ public final class Settings {
             Duration.ofDays(3_650),
             "7d",
             "How far back a restore can go. Deleted records stay in the object store for this time.");
+    public static final Setting<Duration> BACKUP_VERIFY_INTERVAL = Setting.duration(
+            "backup.verify-interval",
+            Duration.ofMillis(100),
+            Duration.ofDays(365),
+            "1h",
+            "Time between two verifications of the newest restore point. Each reads its snapshots, and a sample of about"
+                    + " 128 MiB of its records.");
     public static final Setting<String> MIRROR_SOURCES = Setting.text(
             "mirror.sources",
             "",
@@ -594,6 +606,7 @@ public final class Settings {
             SCRUB_RATE,
             SCRUB_INTERVAL,
             OBJECT_STORE_URL,
+            OBJECT_STORE_SOURCE_URL,
             OBJECT_STORE_ENDPOINT,
             OBJECT_STORE_REGION,
             OBJECT_STORE_AUTHENTICATION,
@@ -603,6 +616,7 @@ public final class Settings {
             OBJECT_STORE_KMS_KEY_ID,
             BACKUP_INTERVAL,
             BACKUP_RETENTION,
+            BACKUP_VERIFY_INTERVAL,
             MIRROR_SOURCES,
             MAX_BATCH_BYTES,
             MAX_RESPONSE_BYTES,

@@ -3,6 +3,7 @@ package io.millrace.broker.start;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.objects.StoreSettings;
+import io.millrace.objects.format.CombinedStore;
 import io.millrace.objects.store.ObjectStore;
 import io.millrace.tiered.read.RemoteReadBuffer;
 import io.millrace.tiered.read.StoredBlocks;
@@ -21,8 +22,10 @@ public record StoreAccess(Repositories repositories, RemoteReadBuffer buffer) {
         if (settings == null) {
             return null;
         }
-        ObjectStore store =
-                host.parts().add("object store", new MeteredStore(open(host, settings), host.metrics(), host.nanos()));
+        StoreSettings source = host.config().backup().source();
+        ObjectStore opened =
+                source == null ? open(host, settings) : new CombinedStore(open(host, settings), open(host, source));
+        ObjectStore store = host.parts().add("object store", new MeteredStore(opened, host.metrics(), host.nanos()));
         Repositories repositories = new Repositories(store, settings.url(), host.view()::image);
         return new StoreAccess(
                 repositories,

@@ -14,6 +14,7 @@ import io.millrace.tiered.backup.StoreRegistration;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.tiered.restore.RestoreCoordinator;
 import io.millrace.tiered.restore.Restores;
+import io.millrace.tiered.restore.Verifications;
 import io.millrace.tiered.upload.Uploads;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -57,10 +58,12 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                 role::isReachable,
                 config.interval(),
                 config.retention(),
+                config.verifyInterval(),
                 // In a directory, deleting the temporary file of a write makes that write fail.
                 repositories.url().startsWith("s3://") ? S3Settings.TIMEOUT : Duration.ZERO,
                 host.environment().random(),
-                host.nanos());
+                host.nanos(),
+                host.environment().time());
         BackupCoordinator coordinator = backups(host, role, services, backupThread, cleanupThread);
         Runnable continueRestores = restores(host, role, built, repositories);
         return new TieringParts(
@@ -73,7 +76,8 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                                 new Restores(
                                         built.core().metadata(),
                                         repositories,
-                                        host.environment().random()))),
+                                        host.environment().random()),
+                                new Verifications(built.core().metadata(), repositories, services.clock()))),
                 registration,
                 () -> backupThread.execute(() -> {
                     registration.register();
@@ -94,7 +98,8 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                 host.metrics()
                         .times("millrace.backup.write.delay", "Time for which a snapshot delays the writes of a shard"),
                 services.random(),
-                host.nanos());
+                host.nanos(),
+                services.clock());
         uploads.register(role.leaders().handlers());
         BackupCoordinator coordinator =
                 new BackupCoordinator(services, role.metadataLeadership(), backupThread, cleanupThread);

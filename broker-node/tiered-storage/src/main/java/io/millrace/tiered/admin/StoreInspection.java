@@ -10,7 +10,6 @@ import io.millrace.text.Quote;
 import io.millrace.tiered.repository.Repositories;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +40,7 @@ public record StoreInspection(Repositories repositories) {
     }
 
     private Summary summary(Repository repository) {
-        boolean isCurrent = current().equals(Optional.of(repository));
+        boolean isCurrent = repositories.isCurrent(repository);
         long count = 0;
         ManifestId oldest = null;
         ManifestId newest = null;
@@ -72,17 +71,11 @@ public record StoreInspection(Repositories repositories) {
     public Test test() {
         try {
             var unused = repositories.store().folders();
-            current().ifPresent(Repository::probe);
+            repositories.findCurrent().ifPresent(Repository::probe);
             return new Test("", repositories.store().warnings());
         } catch (ObjectStoreException e) {
             return new Test(String.valueOf(e.getMessage()), List.of());
         }
-    }
-
-    private Optional<Repository> current() {
-        return repositories.image().get().backups().current() == 0
-                ? Optional.empty()
-                : Optional.of(repositories.current());
     }
 
     /** Wrong settings are not retriable here: the administrator should see them at once. */

@@ -10,6 +10,7 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
+import io.millrace.error.FaultException;
 import io.millrace.internal.v1.BackupStatus;
 import io.millrace.internal.v1.ManageBackupRequest;
 import io.millrace.internal.v1.ManageBackupResponse;
@@ -57,6 +58,10 @@ public final class BackupCoordinator implements AutoCloseable {
         Duration tick = Comparators.min(TICK, services.interval());
         tasks.everyOn(backupThread, "backups", Duration.ZERO, tick, runtime.task(BackupLeader::backUpIfDue));
         tasks.everyOn(cleanupThread, "backup-cleanup", Duration.ZERO, tick, runtime.task(BackupLeader::cleanUpIfDue));
+        tasks.everyOn(
+                cleanupThread, "backup-verification", Duration.ZERO, tick, runtime.task(BackupLeader::verifyIfDue));
+        tasks.every("backup-dependencies", Duration.ZERO, tick, runtime.task(BackupLeader::findDependenciesIfDue));
+        tasks.every("backup-fencing", CloneNotice.CHECK_INTERVAL, runtime.task(BackupLeader::checkOwnership));
     }
 
     /** Returns the status without a call; null: this broker does not lead the metadata. */
@@ -132,7 +137,7 @@ public final class BackupCoordinator implements AutoCloseable {
             } catch (TimeoutException e) {
                 // The loop checks the term again.
             } catch (ExecutionException e) {
-                throw StoreFaults.of(e).asException();
+                throw new FaultException(StoreFaults.of(e), e);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw StoreFaults.stopping();

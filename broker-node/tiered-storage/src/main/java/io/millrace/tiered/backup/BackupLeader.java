@@ -2,16 +2,19 @@ package io.millrace.tiered.backup;
 
 import com.google.common.collect.Comparators;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import com.google.protobuf.ByteString;
 import io.millrace.broker.controller.Controller;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.backup.codec.BackupCodec;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
 import io.millrace.internal.v1.BackupStatus;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.tiered.backup.StatusBoard.Work;
 import io.millrace.tiered.repository.StoreFaults;
 import java.time.Duration;
@@ -22,12 +25,16 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Decides when backups and garbage collections run, in one term of the metadata's leader. Each method names the thread
- * that calls it.
+ * Decides when backups, verifications and garbage collections run, in one term of the metadata's leader. Each method names
+ * the thread that calls it.
  */
 final class BackupLeader implements Controller {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupLeader.class);
     private static final Duration CLEANUP_INTERVAL = Duration.ofHours(1);
 
     /** Maximum pause after a failure, so that an election does not cost a whole interval. */
@@ -41,6 +48,9 @@ final class BackupLeader implements Controller {
     private final StatusBoard status;
     private final BackupSequence backups;
     private final Cleanup cleanup;
+    private final CloneNotice notice;
+    private final Sampling sampling;
+    private final DependencyCheck dependencies;
 
     /** The recent commands of administrators, oldest first. The {@link BackupCoordinator}'s lock guards them. */
     private final Map<UUID, CompletableFuture<?>> actions = new LinkedHashMap<>();
@@ -54,6 +64,9 @@ final class BackupLeader implements Controller {
     /** The number of the repository of the last cleanup. A new one gets a cleanup at once, which starts the copy. */
     private int cleaned;
 
+    /** The id of the last restore from another repository whose copy a cleanup has started. */
+    private ByteString copiedRestore = ByteString.EMPTY;
+
     private long nextBackupNanos;
     private long nextCleanupNanos;
 
@@ -61,9 +74,12 @@ final class BackupLeader implements Controller {
         this.services = services;
         this.term = term;
         this.ownership = new RepositoryOwnership(services, term);
-        this.status = new StatusBoard(term.nowMillis());
-        this.backups = new BackupSequence(services, term, status);
-        this.cleanup = new Cleanup(services, term, backups, status);
+        this.status = new StatusBoard(term.nowMillis(), services.clock());
+        this.notice = new CloneNotice(services.nanos());
+        this.backups = new BackupSequence(services, term, status, notice);
+        this.cleanup = new Cleanup(services, term, backups, status, notice);
+        this.sampling = new Sampling(services, term);
+        this.dependencies = new DependencyCheck(services, term);
         this.firstRepository =
                 new UUID(services.random().nextLong(), services.random().nextLong());
         this.nextBackupNanos = services.now();
@@ -86,18 +102,16 @@ final class BackupLeader implements Controller {
         }
         Fault disagreement = services.repositories().disagreement(term.image());
         if (disagreement != null) {
-            status.ended(Work.BACKUP, disagreement.message(), term.nowMillis());
+            status.ended(Work.BACKUP, disagreement.message());
             return; // the check is cheap, so the next tick repeats it
         }
         nextBackupNanos = began + services.interval().toNanos();
-        try {
-            reporting(Work.BACKUP, () -> {
-                if (!prepare()) {
-                    backUp();
-                }
-                return true;
-            });
-        } catch (RuntimeException e) {
+        boolean succeeded = succeeds(Work.BACKUP, () -> {
+            if (!prepare()) {
+                backUp();
+            }
+        });
+        if (!succeeded) {
             nextBackupNanos =
                     began + Comparators.min(services.interval(), BACKUP_RETRY).toNanos();
         }
@@ -115,8 +129,8 @@ final class BackupLeader implements Controller {
 
     /** Creates the first repository, and lists its restore points. Returns true if that has put off the next backup. */
     private boolean prepare() {
-        if (term.image().backups().current() == 0) {
-            ownership.moveTo(firstRepository);
+        if (term.image().backups().current() == 0 && ownership.moveTo(firstRepository)) {
+            notice.created();
         }
         BackupState state = term.image().backups();
         if (listed == state.current()) {
@@ -124,14 +138,15 @@ final class BackupLeader implements Controller {
         }
         List<ManifestId> points =
                 ownership.current(state).manifests(state.oldestKept()).toList();
-        status.listed(points);
+        long newestMillis = points.isEmpty()
+                ? term.nowMillis()
+                : ownership.current(state).shardMillis(points.get(points.size() - 1));
+        status.listed(points, newestMillis);
         listed = state.current();
         if (state.isFenced() || (points.isEmpty() && state.lastNumber() > 0)) {
             return false;
         }
-        long ageMillis = points.isEmpty()
-                ? 0
-                : Math.max(0, term.nowMillis() - points.get(points.size() - 1).timeMillis());
+        long ageMillis = Math.max(0, term.nowMillis() - newestMillis);
         long leftMillis = services.interval().toMillis() - ageMillis;
         if (leftMillis > 0) {
             nextBackupNanos = services.now() + TimeUnit.MILLISECONDS.toNanos(leftMillis);
@@ -149,12 +164,14 @@ final class BackupLeader implements Controller {
 
     /** Continues in a new repository. On the thread of the backups. */
     void init(UUID repository) {
-        ownership.moveTo(repository);
+        if (ownership.moveTo(repository)) {
+            notice.created();
+        }
         backups.vacate(List.of());
         var unused = prepare();
-        status.ended(Work.BACKUP, null, term.nowMillis());
-        status.ended(Work.CLEANUP, null, term.nowMillis());
+        Stream.of(Work.values()).forEach(work -> status.ended(work, null));
         nextBackupNanos = services.now();
+        findDependencies();
     }
 
     /** On the thread of the cleanup. A repository without a restore point has nothing to collect. */
@@ -162,22 +179,51 @@ final class BackupLeader implements Controller {
         long began = services.now();
         int repository = listed;
         BackupStatus now = status();
-        boolean isDue = began - nextCleanupNanos >= 0 || cleaned != repository;
+        ByteString restore = term.image().backups().restore().getId();
+        boolean hasNewRestore = !restore.equals(copiedRestore)
+                && dependencies.found().stream().anyMatch(one -> one.getRemainingBytes() > 0);
+        boolean isDue = began - nextCleanupNanos >= 0 || cleaned != repository || hasNewRestore;
         if (!isDue || now.getState() != BackupStatus.State.ACTIVE || !now.hasNewest()) {
             return;
         }
         cleaned = repository;
+        copiedRestore = hasNewRestore ? restore : copiedRestore;
         Duration interval =
                 Comparators.min(CLEANUP_INTERVAL, services.retention().dividedBy(2));
+        Duration pause = succeeds(Work.CLEANUP, cleanup::run) ? interval : Comparators.min(interval, CLEANUP_RETRY);
+        nextCleanupNanos = services.now() + pause.toNanos();
+        findDependencies();
+    }
+
+    /** On the thread of the cleanup, so that the restore point does not expire meanwhile. */
+    void verifyIfDue() {
+        if (status.newestNumber() > 0 && services.repositories().isUsable() && sampling.isDue()) {
+            succeeds(Work.VERIFICATION, sampling::run);
+        }
+    }
+
+    /** On any thread. */
+    void findDependenciesIfDue() {
+        if (dependencies.isDue(status.newestNumber())) {
+            findDependencies();
+        }
+    }
+
+    private void findDependencies() {
+        succeeds(Work.DEPENDENCIES, () -> dependencies.run(status.newestNumber()));
+    }
+
+    /** Lets an idle cluster, or one whose backup hangs, notice a clone. On a thread of its own. */
+    void checkOwnership() {
         try {
-            reporting(Work.CLEANUP, () -> {
-                cleanup.run();
-                return true;
-            });
-            nextCleanupNanos = services.now() + interval.toNanos();
-        } catch (RuntimeException e) {
-            nextCleanupNanos =
-                    services.now() + Comparators.min(interval, CLEANUP_RETRY).toNanos();
+            ownership.lockIfFenced();
+            BackupState state = term.image().backups();
+            if (state.lastNumber() > 0 && services.repositories().isUsable()) {
+                var unused = ownership.checkedManifests(ownership.current(state), Long.MAX_VALUE);
+            }
+        } catch (FaultException | ObjectStoreException e) {
+            // The status shows a fence, and the next backup or verification reports a store that fails.
+            LOG.debug("Failed to check the repository for other writers: {}", e.getMessage());
         }
     }
 
@@ -187,21 +233,33 @@ final class BackupLeader implements Controller {
             var unused = backup.get();
         }
         cleanup.prune(backup);
-        status.ended(Work.CLEANUP, null, term.nowMillis());
+        status.ended(Work.CLEANUP, null);
+        findDependencies();
     }
 
     @CanIgnoreReturnValue
+    private boolean succeeds(Work work, Runnable step) {
+        try {
+            return reporting(work, () -> {
+                step.run();
+                return true;
+            });
+        } catch (FaultException e) {
+            return false;
+        }
+    }
+
     private <T> T reporting(Work work, Supplier<T> step) {
         try {
             T result = step.get();
-            status.ended(work, null, term.nowMillis());
+            status.ended(work, null);
             return result;
         } catch (RuntimeException e) {
             Fault fault = StoreFaults.of(e);
             if (term.isCurrent()) {
-                status.ended(work, fault.message(), term.nowMillis());
+                status.ended(work, fault.message());
             }
-            throw fault.asException();
+            throw new FaultException(fault, e);
         }
     }
 
@@ -218,17 +276,19 @@ final class BackupLeader implements Controller {
                 .setUrl(services.repositories().url())
                 .setIntervalMillis(services.interval().toMillis())
                 .setRetentionMillis(services.retention().toMillis())
-                .addAllErasures(BackupCodec.row(state).getErasuresList());
+                .addAllErasures(BackupCodec.row(state).getErasuresList())
+                .addAllDependencies(dependencies.found());
         if (state.current() != 0) {
             Repository repository = ownership.current(state);
             now.setRepository(repository.id());
         }
         Fault obstacle = services.repositories().obstacle(image);
+        if (obstacle != null && now.getError().isEmpty()) {
+            now.setError(obstacle.message()).setErrorSinceMillis(services.wallMillis());
+        }
+        sampling.describe(now);
         if (obstacle == null) {
             return now.setState(BackupStatus.State.ACTIVE).build();
-        }
-        if (now.getError().isEmpty()) {
-            now.setError(obstacle.message()).setErrorSinceMillis(term.nowMillis());
         }
         return now.setState(state.isFenced() ? BackupStatus.State.FENCED : BackupStatus.State.WAITING)
                 .build();

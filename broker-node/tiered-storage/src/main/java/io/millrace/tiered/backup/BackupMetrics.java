@@ -15,6 +15,22 @@ public record BackupMetrics(BackupCoordinator coordinator) {
                 "Maximum age of a change that is not backed up",
                 of(status -> status.getLagMillis() / MILLIS));
         metrics.gauge(
+                "millrace.backup.restore.point.age.seconds",
+                "Age of the newest restore point",
+                of(status -> status.getNewestAgeMillis() / MILLIS));
+        metrics.gauge(
+                "millrace.backup.verification.age.seconds",
+                "Time since a restore point was last verified",
+                of(status -> status.getUnverifiedMillis() / MILLIS));
+        metrics.gauge(
+                "millrace.backup.verify.interval.seconds",
+                "The setting backup.verify-interval",
+                of(status -> status.getVerifyIntervalMillis() / MILLIS));
+        metrics.gauge(
+                "millrace.backup.damaged",
+                "1 if the last verification found damage",
+                of(status -> status.getVerification().getDamaged() ? 1 : 0));
+        metrics.gauge(
                 "millrace.backup.interval.seconds",
                 "The setting backup.interval",
                 of(status -> status.getIntervalMillis() / MILLIS));
@@ -28,7 +44,7 @@ public record BackupMetrics(BackupCoordinator coordinator) {
                 of(BackupStatus::getBacklogBytes));
         metrics.gauge(
                 "millrace.backup.failing",
-                "1 if the last backup or garbage collection failed",
+                "1 if the last backup, verification or garbage collection failed",
                 of(status -> status.getError().isEmpty() ? 0 : 1));
         metrics.gauge(
                 "millrace.backup.fenced",

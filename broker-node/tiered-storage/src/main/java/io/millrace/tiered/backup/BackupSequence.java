@@ -8,6 +8,8 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.metadata.snapshot.MetadataSnapshot;
 import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
 import io.millrace.internal.v1.AwaitBackupResponse;
 import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.BackupRow;
@@ -18,18 +20,21 @@ import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.format.SnapshotPart;
 import io.millrace.objects.format.SnapshotWriter;
+import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.tiered.upload.PartMessages;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Takes the backups of one term of the metadata's leader. One thread takes them; the other methods are thread safe. */
@@ -50,10 +55,16 @@ final class BackupSequence {
     private final RepositoryOwnership ownership;
     private final BrokerCalls calls;
     private final StatusBoard status;
+    private final CloneNotice notice;
     private final AtomicBoolean wantsFull = new AtomicBoolean();
 
     @GuardedBy("vacating")
     private final Set<PackId> vacating = new LinkedHashSet<>();
+
+    /** The packs that a verification has found damaged, until they are vacated. */
+    private final Set<PackId> damaged = new HashSet<>();
+
+    private BackupRow.Verification lastVerification = BackupRow.Verification.getDefaultInstance();
 
     /** The last restore point that this term wrote or tried to write. */
     private @Nullable Point last;
@@ -65,12 +76,13 @@ final class BackupSequence {
             ClusterImage metadata,
             Map<Integer, AwaitBackupResponse.Shard> shards) {}
 
-    BackupSequence(BackupServices services, MetadataTerm term, StatusBoard status) {
+    BackupSequence(BackupServices services, MetadataTerm term, StatusBoard status, CloneNotice notice) {
         this.services = services;
         this.term = term;
         this.ownership = new RepositoryOwnership(services, term);
         this.calls = new BrokerCalls(services, term);
         this.status = status;
+        this.notice = notice;
     }
 
     /** Has the next backups upload the live blocks of these packs again, instead of those chosen earlier. */
@@ -82,9 +94,23 @@ final class BackupSequence {
     }
 
     /** Returns the packs that the next backup is to vacate. */
-    List<PackId> nextVacated() {
+    private List<PackId> nextVacated() {
         synchronized (vacating) {
-            return vacating.stream().limit(MAX_VACATED).toList();
+            return Stream.concat(damaged.stream(), vacating.stream())
+                    .distinct()
+                    .limit(MAX_VACATED)
+                    .toList();
+        }
+    }
+
+    /** After a verification has found damage, the next backup uploads the snapshots and the affected blocks again. */
+    private void planRepairs() {
+        BackupState state = term.image().backups();
+        if (!state.verification().equals(lastVerification)
+                && !state.verification().getDamage().isEmpty()) {
+            lastVerification = state.verification();
+            damaged.addAll(state.damagedPacks());
+            forgetSnapshots();
         }
     }
 
@@ -96,6 +122,7 @@ final class BackupSequence {
     /** Takes a restore point, unless the last one is current; the store then gets no request. */
     void takeIfChanged() {
         var unused = ownership.writable();
+        planRepairs();
         long asOfMillis = term.nowMillis();
         Map<Integer, BrokerCalls.Leader> leaders = leaders();
         if (isCurrent(leaders) && !wantsFull.get() && nextVacated().isEmpty()) {
@@ -128,6 +155,7 @@ final class BackupSequence {
 
     /** Takes a restore point, or throws why that failed. */
     Manifest take() {
+        planRepairs();
         return take(REQUESTED_ATTEMPTS);
     }
 
@@ -157,6 +185,7 @@ final class BackupSequence {
                 Manifest manifest = write(repository, begun, snapshot, isFull);
                 status.backlog(0);
                 if (snapshot.shards().values().stream().allMatch(AwaitBackupResponse.Shard::getVacated)) {
+                    vacated.forEach(damaged::remove);
                     synchronized (vacating) {
                         vacated.forEach(vacating::remove);
                     }
@@ -164,13 +193,22 @@ final class BackupSequence {
                 return manifest;
             }
             if (!snapshot.failures().isEmpty() || attempt == attempts) {
-                Iterable<String> causes = Iterables.concat(snapshot.failures(), snapshot.misses());
-                throw Faults.unavailable(
-                        Repositories.RESOURCE,
-                        "The backup failed to create a restore point. "
-                                + String.join(" ", Iterables.limit(causes, MAX_SHOWN_CAUSES)));
+                throw failure(snapshot);
             }
         }
+    }
+
+    private static FaultException failure(ConsistentSnapshot snapshot) {
+        Iterable<String> causes = Iterables.concat(snapshot.failures(), snapshot.misses());
+        String message = "The backup failed to create a restore point. "
+                + String.join(" ", Iterables.limit(causes, MAX_SHOWN_CAUSES));
+        return snapshot.shards().values().stream().anyMatch(AwaitBackupResponse.Shard::getStoreFull)
+                ? Faults.failed(
+                        ErrorCode.SHARD_UNAVAILABLE,
+                        Repositories.RESOURCE,
+                        message,
+                        new ObjectStoreException(ObjectStoreException.Kind.FULL, message))
+                : Faults.unavailable(Repositories.RESOURCE, message);
     }
 
     private BackupState.Begun begin() {
@@ -225,13 +263,18 @@ final class BackupSequence {
                     PartMessages.decode(report.getDifferentialList())));
         }
         Manifest manifest = new Manifest(
-                new ManifestId(begun.number(), snapshot.timeMillis(), begun.token()), used, metadata, shards);
+                new ManifestId(begun.number(), snapshot.dateMillis(), begun.token()),
+                snapshot.shardMillis(),
+                used,
+                metadata,
+                shards);
         // The manifest may exist after a failure. Garbage collection then keeps only its parts, so only those are
         // reused.
         last = new Point(manifest, false, restorable, snapshot.shards());
         repository.putManifest(manifest);
         last = new Point(manifest, true, restorable, snapshot.shards());
-        status.written(manifest.id());
+        notice.written(manifest.id());
+        status.written(manifest.id(), manifest.shardMillis());
         return manifest;
     }
 }

@@ -3,6 +3,7 @@ package io.millrace.tiered.backup;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.tiered.repository.Repositories;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -19,10 +20,16 @@ public record BackupServices(
         IntPredicate isReachable,
         Duration interval,
         Duration retention,
+        Duration verifyInterval,
         Duration lateWrites,
         RandomGenerator random,
-        LongSupplier nanos) {
+        LongSupplier nanos,
+        InstantSource clock) {
     long now() {
         return nanos.getAsLong();
+    }
+
+    long wallMillis() {
+        return clock.millis();
     }
 }

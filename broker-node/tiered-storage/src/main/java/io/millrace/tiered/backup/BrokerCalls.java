@@ -13,6 +13,7 @@ import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.QueryBackupRequest;
 import io.millrace.internal.v1.QueryBackupResponse;
 import io.millrace.internal.v1.StartBackupRequest;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.tiered.repository.Repositories;
 import java.util.Collection;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** The coordinator's calls to the brokers, including its own. Thread safe; calls block. */
 record BrokerCalls(BackupServices services, MetadataTerm term) {
@@ -87,6 +89,42 @@ record BrokerCalls(BackupServices services, MetadataTerm term) {
                         "Broker " + broker + " cannot read the new repository: " + fault.message());
             }
         });
+    }
+
+    /**
+     * Returns the difference between the date and this broker's monotonic clock, in milliseconds. The date is the median of the
+     * brokers' system clocks. It is rounded up, so that no restore point seems to precede a change that it contains.
+     */
+    long dateOffsetMillis() {
+        List<Long> offsets = each(reachable(), broker -> {
+                    long sentMillis = TimeUnit.NANOSECONDS.toMillis(services.now());
+                    return query(broker, QueryBackupRequest.getDefaultInstance(), SHORT_NANOS)
+                                    .getWallMillis()
+                            + 1
+                            - sentMillis;
+                })
+                .values()
+                .stream()
+                .filter(result -> result.fault() == null)
+                .map(ItemResult::get)
+                .sorted()
+                .toList();
+        return offsets.isEmpty()
+                ? services.wallMillis() - TimeUnit.NANOSECONDS.toMillis(services.now())
+                : offsets.get(offsets.size() / 2);
+    }
+
+    /** Returns the log starts above 0 of the partitions whose leaders respond. */
+    Map<PartitionId, Long> logStarts() {
+        QueryBackupRequest request =
+                QueryBackupRequest.newBuilder().setWithLogStarts(true).build();
+        return each(reachable(), broker -> query(broker, request, LONG_NANOS)).values().stream()
+                .filter(result -> result.fault() == null)
+                .flatMap(result -> result.get().getLogStartsList().stream())
+                .collect(Collectors.toMap(
+                        start -> new PartitionId(IdBytes.id(start.getTopicId()), start.getNumber()),
+                        QueryBackupResponse.LogStart::getOffset,
+                        Math::max));
     }
 
     ClockReading clock(int broker) {

@@ -6,18 +6,26 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
 import io.millrace.internal.v1.BackupCommand;
+import io.millrace.internal.v1.RestoreRow;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.gc.CollectionRules;
+import io.millrace.tiered.gc.DeadPacks;
 import io.millrace.tiered.gc.GarbageCollector;
 import io.millrace.tiered.gc.PackSurvey;
+import io.millrace.tiered.gc.PackUsage;
 import io.millrace.tiered.repository.Repositories;
+import io.millrace.tiered.repository.StoreFaults;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -27,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * Frees space in the repository, in one term of the metadata's leader: it collects garbage, and chooses the packs that
  * the next backups vacate. Used by one thread, which is not that of the backups; calls block.
  */
-record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backups, StatusBoard status) {
+record Cleanup(
+        BackupServices services, MetadataTerm term, BackupSequence backups, StatusBoard status, CloneNotice notice) {
     private static final Logger LOG = LoggerFactory.getLogger(Cleanup.class);
 
     /** Younger packs are left to expire. */
@@ -60,8 +69,9 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
         }
         long now = term.nowMillis();
         ManifestId oldest = CollectionRules.oldestKept(
-                points, keptLast, now - services.retention().toMillis());
-        ManifestId old = CollectionRules.oldestKept(points, keptLast, now - REPACK_AGE.toMillis());
+                points, keptLast, now - services.retention().toMillis(), repository::shardMillis);
+        ManifestId old =
+                CollectionRules.oldestKept(points, keptLast, now - REPACK_AGE.toMillis(), repository::shardMillis);
         long oldUpTo = Math.max(oldest == null ? 0 : oldest.number(), old == null ? 0 : old.number());
         PackSurvey survey;
         try {
@@ -116,18 +126,26 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
         return survey;
     }
 
+    /** Throws unless this broker may still delete in a repository. */
+    private void check(Repository repository) {
+        term.check();
+        if (!ownership().writable().equals(repository)) {
+            throw Faults.unavailable(Repositories.RESOURCE, "The cluster has changed its repository. Try again.");
+        }
+    }
+
+    /** Makes a restore point the oldest one. That also proves that neither a clone nor a later leader has taken over. */
+    private void keepFrom(Repository repository, long restorePoint) {
+        check(repository);
+        var unused = ownership().checkedManifests(repository, Long.MAX_VALUE);
+        term.metadata().changeBackups(BackupCommand.newBuilder().setKeepFrom(restorePoint));
+    }
+
     private void collect(Repository repository, Manifest oldest) {
-        Runnable check = () -> {
-            term.check();
-            if (!ownership().writable().equals(repository)) {
-                throw Faults.unavailable(Repositories.RESOURCE, "The cluster has changed its repository. Try again.");
-            }
-        };
+        term.pause(notice.remainingNanos(oldest.id().number()));
+        Runnable check = () -> check(repository);
         Runnable commit = () -> {
-            check.run();
-            term.metadata()
-                    .changeBackups(
-                            BackupCommand.newBuilder().setKeepFrom(oldest.id().number()));
+            keepFrom(repository, oldest.id().number());
             status.kept(oldest.id());
         };
         long deleted = new GarbageCollector(repository, number(repository), check).collect(oldest, commit);
@@ -157,15 +175,91 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
     void prune(Supplier<Manifest> backup) {
         Repository repository = ownership().writable();
         Manifest point;
+        try {
+            point = takeCleanPoint(repository, backup);
+        } catch (FaultException e) {
+            if (!StoreFaults.isFull(e)) {
+                throw e;
+            }
+            point = takeAfterFreeing(repository, backup);
+        }
+        long lateWritesEnd = services.now() + services.lateWrites().toNanos();
+        collect(repository, point);
+        term.pause(lateWritesEnd - services.now()); // a write that timed out may still arrive
+        collect(repository, point);
+    }
+
+    private Manifest takeAfterFreeing(Repository repository, Supplier<Manifest> backup) {
+        freeWithoutWriting(repository);
+        try {
+            return takeCleanPoint(repository, backup);
+        } catch (FaultException e) {
+            throw !StoreFaults.isFull(e)
+                    ? e
+                    : Faults.unavailable(
+                            Repositories.RESOURCE,
+                            "The object store is still full after deleting the earlier restore points, and the unlocked packs that had only deleted"
+                                    + " records. Delete or trim more topics and try again, or move to another store. "
+                                    + e.getMessage());
+        }
+    }
+
+    /** Deletes what precedes the newest restore point, and the packs whose records were deleted after it. */
+    private void freeWithoutWriting(Repository repository) {
+        BackupState before = term.image().backups();
+        if (before.restore().getState() == RestoreRow.State.RUNNING) {
+            throw Faults.unavailable(
+                    Repositories.RESOURCE,
+                    "The object store is full, and nothing was pruned because a restore is running. Wait for it, or cancel it.");
+        }
+        List<ManifestId> points = repository.manifests(before.oldestKept()).toList();
+        if (points.isEmpty() && before.oldestKept() > 0) {
+            throw Faults.failed(
+                    ErrorCode.CORRUPT,
+                    Repositories.RESOURCE,
+                    "The object store is full, and nothing was pruned because the manifests are missing. Put them back, or move to another store.");
+        }
+        Manifest newest = points.isEmpty() ? null : repository.manifest(points.get(points.size() - 1));
+        if (newest != null) {
+            if (points.size() > 1) {
+                requireSound(repository, newest, survey(repository, newest, 0));
+            }
+            collect(repository, newest);
+        }
+        Map<PartitionId, Long> logStarts = new BrokerCalls(services, term).logStarts();
+        long bytes = new DeadPacks(
+                        repository,
+                        number(repository),
+                        partition -> term.image().topic(partition.topic()) == null
+                                ? Long.MAX_VALUE
+                                : logStarts.getOrDefault(partition, 0L),
+                        () -> check(repository))
+                .delete(newest, () -> keepFrom(repository, before.oldestKept()));
+        LOG.info("Deleted {} bytes of packs with deleted records, because the object store is full", bytes);
+    }
+
+    /** Throws if a restore point is known to lack records, because an earlier one may still have them. */
+    private void requireSound(Repository repository, Manifest point, PackSurvey survey) {
+        requireNoLoss(survey);
+        Set<PackId> damaged = term.image().backups().damagedPacks();
+        if (!damaged.isEmpty() && PackUsage.read(repository, point, term::check).bytes(damaged::contains) > 0) {
+            throw Faults.failed(
+                    ErrorCode.CORRUPT,
+                    Repositories.RESOURCE,
+                    "Nothing was pruned, because the newest restore point has damaged packs. To list the affected records, run: millrace backup verify");
+        }
+    }
+
+    private Manifest takeCleanPoint(Repository repository, Supplier<Manifest> backup) {
         int fewest = Integer.MAX_VALUE;
         for (int stalls = 0; ; ) {
             backups.forgetSnapshots(); // a full snapshot may have the keys of erased messages
-            point = backup.get();
+            Manifest point = backup.get();
             PackSurvey survey = survey(repository, point, 0);
             if (survey.erased().isEmpty()) {
                 backups.vacate(survey.vacated());
-                requireNoLoss(survey); // an earlier restore point may still have those records
-                break;
+                requireSound(repository, point, survey);
+                return point;
             }
             stalls = survey.erased().size() < fewest ? 0 : stalls + 1;
             fewest = Math.min(fewest, survey.erased().size());
@@ -180,11 +274,6 @@ record Cleanup(BackupServices services, MetadataTerm term, BackupSequence backup
             }
             backups.vacate(survey.erased());
             var unused = backup.get();
-        }
-        for (int pass = 0; pass < 2; pass++) {
-            term.pause(pass * services.lateWrites().toNanos()); // a write that timed out may still arrive
-            var unused = ownership().checkedManifests(repository, Long.MAX_VALUE);
-            collect(repository, point);
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.millrace.tiered.backup;
 
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.error.Fault;
@@ -13,19 +14,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
  * The snapshots of the metadata and of the shards at one instant, after the shards have uploaded theirs.
  *
- * @param timeMillis the shard time of the metadata at that instant
+ * @param shardMillis the shard time of the metadata at that instant
+ * @param dateMillis its date; the shard time before formats 4
  * @param shards the reports, by shard
  * @param failures why the snapshots do not form a restore point, other than {@code misses}
  * @param misses the snapshots that were not taken at the instant. Another attempt may succeed at once
  */
 record ConsistentSnapshot(
         ClusterImage metadata,
-        long timeMillis,
+        long shardMillis,
+        long dateMillis,
         Map<Integer, AwaitBackupResponse.Shard> shards,
         List<String> failures,
         List<String> misses) {
@@ -46,9 +50,11 @@ record ConsistentSnapshot(
         leaders.forEach((shard, leader) -> led.computeIfAbsent(leader.broker(), broker -> new ArrayList<>())
                 .add(shard));
 
+        Long dateOffset = term.image().formats() >= Formats.FOURTH ? calls.dateOffsetMillis() : null;
         Map<Integer, ItemResult<ClockReading>> clocks = BrokerCalls.each(led.keySet(), calls::clock);
         long instant = services.now() + lead.toNanos();
-        long timeMillis = term.nowMillis() + lead.toMillis();
+        long shardMillis = term.nowMillis() + lead.toMillis();
+        long dateMillis = dateOffset == null ? shardMillis : dateOffset + TimeUnit.NANOSECONDS.toMillis(instant);
         Supplier<ClusterImage> scheduled =
                 term.scheduleSnapshot(request.getNumber(), () -> services.now() - instant >= 0);
         boolean isMetadataOnTime = services.now() - instant < 0;
@@ -100,7 +106,7 @@ record ConsistentSnapshot(
             }
         }
         shards.keySet().retainAll(metadata.servingShards());
-        return new ConsistentSnapshot(metadata, timeMillis, shards, failures, misses);
+        return new ConsistentSnapshot(metadata, shardMillis, dateMillis, shards, failures, misses);
     }
 
     private static <T> T of(Map<Integer, T> byBroker, int broker) {

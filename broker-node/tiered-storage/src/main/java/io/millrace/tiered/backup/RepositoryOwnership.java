@@ -45,22 +45,21 @@ record RepositoryOwnership(BackupServices services, MetadataTerm term) {
         return repositories().get(state.repositories().get(state.current() - 1));
     }
 
-    /** Creates a repository, and continues in it. If the cluster has that one already, nothing changes. */
-    void moveTo(UUID id) {
+    /** Creates a repository, and continues in it. Returns false if the cluster has that one already. */
+    boolean moveTo(UUID id) {
         Fault disagreement = repositories().disagreement(term.image());
         if (disagreement != null) {
             throw disagreement.asException();
         }
         BackupState before = term.image().backups();
         if (before.numberOf(id) != 0) {
-            return;
+            return false;
         }
         repositories().get(id).create(clusterId());
         new BrokerCalls(services, term).probe(id);
-        boolean locks = before.current() != 0 && current(before).exists();
-        if (locks) {
-            locks().lockFormer(current(before), CollectionRules.copyLock(before, id), term.nowMillis());
-        }
+        boolean locks = before.current() != 0
+                && current(before).exists()
+                && locks().lockFormer(current(before), CollectionRules.copyLock(before, id), services.wallMillis());
         term.metadata()
                 .changeBackups(BackupCommand.newBuilder()
                         .setPutRepository(BackupCommand.PutRepository.newBuilder()
@@ -71,6 +70,7 @@ record RepositoryOwnership(BackupServices services, MetadataTerm term) {
         if (locks && before.isFenced()) {
             current(before).delete(current(before).lockKey(CollectionRules.fenceLock(before)));
         }
+        return true;
     }
 
     /**
@@ -104,7 +104,7 @@ record RepositoryOwnership(BackupServices services, MetadataTerm term) {
         BackupState state = term.image().backups();
         ObjectId lock = CollectionRules.fenceLock(state);
         if (state.isFenced() && !current(state).lockIds().contains(lock)) {
-            locks().lockFenced(current(state), lock, term.nowMillis());
+            locks().lockFenced(current(state), lock, services.wallMillis());
         }
     }
 

@@ -8,6 +8,7 @@ import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
 import io.millrace.tiered.gc.OwnLocks;
 import io.millrace.tiered.gc.PackSurvey;
+import java.time.InstantSource;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,9 @@ final class StatusBoard {
     /** Work that fails and recovers on its own. */
     enum Work {
         BACKUP("Backup"),
-        CLEANUP("Garbage collection of backups");
+        CLEANUP("Garbage collection of backups"),
+        VERIFICATION("Verification of backups"),
+        DEPENDENCIES("The check of other repositories");
 
         private final String text;
 
@@ -45,13 +48,19 @@ final class StatusBoard {
     @GuardedBy("this")
     private long currentAtMillis;
 
+    @GuardedBy("this")
+    private long newestShardMillis;
+
+    private final InstantSource clock;
     private final CompletableFuture<Boolean> firstResult = new CompletableFuture<>();
 
-    StatusBoard(long nowMillis) {
+    /** Ages are measured in shard time, and dates by the clock. */
+    StatusBoard(long nowMillis, InstantSource clock) {
+        this.clock = clock;
         this.currentAtMillis = nowMillis;
     }
 
-    /** Returns a future that completes when the restore points were listed, or the first work has ended. */
+    /** Returns a future that completes when the restore points were listed, or the first backup has ended. */
     CompletableFuture<?> known() {
         return firstResult;
     }
@@ -64,21 +73,22 @@ final class StatusBoard {
     }
 
     /** Starts again from the restore points of a repository. */
-    synchronized void listed(List<ManifestId> points) {
+    synchronized void listed(List<ManifestId> points, long newestShardMillis) {
         firstResult.complete(true);
         known.clear();
         if (!points.isEmpty()) {
-            written(points.get(0));
-            written(points.get(points.size() - 1));
+            kept(points.get(0));
+            written(points.get(points.size() - 1), newestShardMillis);
         }
     }
 
-    synchronized void written(ManifestId point) {
+    synchronized void written(ManifestId point, long shardMillis) {
         if (!known.hasOldest()) {
             known.setOldest(message(point));
         }
         known.setNewest(message(point));
-        currentAtMillis = point.timeMillis();
+        currentAtMillis = shardMillis;
+        newestShardMillis = shardMillis;
     }
 
     /** Returns the number of the newest restore point; 0: there is none. */
@@ -121,8 +131,10 @@ final class StatusBoard {
     }
 
     /** @param message null: the work has succeeded */
-    synchronized void ended(Work work, @Nullable String message, long nowMillis) {
-        firstResult.complete(true);
+    synchronized void ended(Work work, @Nullable String message) {
+        if (work == Work.BACKUP) {
+            firstResult.complete(true);
+        }
         Failure before = failures.get(work);
         if (message == null) {
             if (failures.remove(work) != null) {
@@ -131,7 +143,7 @@ final class StatusBoard {
             return;
         }
         Failure failure = before == null
-                ? new Failure(message, nowMillis, new FailureCauses())
+                ? new Failure(message, clock.millis(), new FailureCauses())
                 : new Failure(message, before.sinceMillis(), before.causes());
         failures.put(work, failure);
         if (failure.causes().failed(message)) {
@@ -140,8 +152,10 @@ final class StatusBoard {
     }
 
     synchronized BackupStatus.Builder status(long nowMillis) {
-        BackupStatus.Builder status =
-                known.clone().setNowMillis(nowMillis).setLagMillis(Math.max(0, nowMillis - currentAtMillis));
+        BackupStatus.Builder status = known.clone()
+                .setNowMillis(clock.millis())
+                .setNewestAgeMillis(known.hasNewest() ? Math.max(0, nowMillis - newestShardMillis) : 0)
+                .setLagMillis(Math.max(0, nowMillis - currentAtMillis));
         failures.entrySet().stream()
                 .findFirst()
                 .ifPresent(first -> status.setError(

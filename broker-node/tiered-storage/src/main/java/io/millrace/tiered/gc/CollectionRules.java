@@ -3,9 +3,9 @@ package io.millrace.tiered.gc;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.ObjectId;
-import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Decides what garbage collection deletes, what locks keep, and which packs are worth rewriting. Pure. */
@@ -21,13 +21,24 @@ public final class CollectionRules {
     /**
      * Returns the oldest restore point to keep: the newest one at or before a time, and none before the one that was kept
      * last. Null: all are to be kept.
+     *
+     * @param points sorted by number
+     * @param shardMillis returns the shard time of a restore point. It needs a request, so the search is binary
      */
-    public static @Nullable ManifestId oldestKept(List<ManifestId> points, long keptLast, long timeMillis) {
-        return points.stream()
-                .filter(point ->
-                        point.number() == keptLast || (point.number() > keptLast && point.timeMillis() <= timeMillis))
-                .max(Comparator.comparingLong(ManifestId::number))
-                .orElse(null);
+    public static @Nullable ManifestId oldestKept(
+            List<ManifestId> points, long keptLast, long timeMillis, ToLongFunction<ManifestId> shardMillis) {
+        int low = 0;
+        int high = points.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            ManifestId point = points.get(middle);
+            if (point.number() <= keptLast || shardMillis.applyAsLong(point) <= timeMillis) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low == 0 || points.get(low - 1).number() < keptLast ? null : points.get(low - 1);
     }
 
     /**
@@ -35,7 +46,12 @@ public final class CollectionRules {
      * reference to an older object after its snapshot, so no later restore point names it either.
      */
     public static boolean isCollectable(ObjectId object, long oldestKept, List<ObjectId> locks) {
-        return object.number() < oldestKept && locks.stream().allMatch(lock -> lock.number() < object.number());
+        return object.number() < oldestKept && !isLocked(object.number(), locks);
+    }
+
+    /** Whether a lock keeps the objects of a backup, including its manifest. */
+    static boolean isLocked(long backup, List<ObjectId> locks) {
+        return locks.stream().anyMatch(lock -> lock.number() >= backup);
     }
 
     /**

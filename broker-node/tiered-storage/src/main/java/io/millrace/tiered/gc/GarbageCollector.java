@@ -7,6 +7,7 @@ import io.millrace.objects.format.Repository;
 import io.millrace.objects.format.SnapshotPart;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.storage.PackId;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
@@ -26,7 +27,8 @@ public record GarbageCollector(Repository repository, int number, Runnable check
      * Deletes what precedes a restore point, and returns how many objects that were. Nothing is deleted if the restore
      * point cannot be read.
      *
-     * @param commit makes the restore point the oldest kept one in the metadata, or throws
+     * @param commit makes the restore point the oldest kept one in the metadata. It throws if another leader or a clone
+     *     may be collecting
      */
     public long collect(Manifest oldest, Runnable commit) {
         // An unfinished copy of the repository may lack its locks.
@@ -36,19 +38,22 @@ public record GarbageCollector(Repository repository, int number, Runnable check
         Set<ObjectId> parts = oldest.parts().stream().map(SnapshotPart::id).collect(Collectors.toSet());
         commit.run();
 
-        // A restore writes its lock, and then checks its manifest. In the opposite order, one of the two sees the
-        // other.
+        List<ObjectId> locks = new ArrayList<>(repository.lockIds());
         long deleted = 0;
         List<ManifestId> earlier = repository
                 .manifests(0)
                 .takeWhile(point -> point.number() < kept)
+                .filter(point -> !CollectionRules.isLocked(point.number(), locks))
                 .toList();
         for (ManifestId point : earlier) {
             delete(repository.manifestKey(point));
             deleted++;
         }
-        List<ObjectId> locks = repository.lockIds();
+        // A restore writes its lock, and then checks its manifest. In the opposite order, one of the two sees the
+        // other.
+        locks.addAll(repository.lockIds());
         // A later collection, or one of a clone, may have passed this restore point, and locks may have gone since.
+        commit.run();
         if (!repository.hasManifest(oldest.id())) {
             throw ObjectStoreException.missing(repository.manifestKey(oldest.id()));
         }

@@ -7,6 +7,8 @@ import io.millrace.objects.format.Lock;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.objects.store.ObjectStoreException.Kind;
 import io.millrace.tiered.repository.Repositories;
 import java.util.List;
 import java.util.UUID;
@@ -22,14 +24,43 @@ public record OwnLocks(Repositories repositories, String clusterId) {
     private static final String FENCED = "fenced";
     private static final String INIT = "init";
 
-    /** Keeps the objects of a repository, up to a number, for a restore. */
-    public void lockRestored(Repository repository, long number, RestoreRow restore, long nowMillis) {
-        repository.putLock(new Lock(new ObjectId(number, random(restore)), clusterId, nowMillis, RESTORE));
+    /**
+     * Keeps the objects of a repository, up to a number, for the latest restore. Returns false if the repository is not the
+     * cluster's own, and is read-only or full.
+     */
+    public boolean lockRestored(Repository repository, long number, RestoreRow restore, long nowMillis) {
+        Lock lock = new Lock(new ObjectId(number, random(restore)), clusterId, nowMillis, RESTORE);
+        if (!repositories.isCurrent(repository)) {
+            return tryLock(repository, lock);
+        }
+        repository.putLock(lock);
+        return true;
     }
 
-    /** @param id from {@link CollectionRules#copyLock} */
-    public void lockFormer(Repository repository, ObjectId id, long nowMillis) {
-        repository.putLock(new Lock(id, clusterId, nowMillis, INIT));
+    private static boolean tryLock(Repository repository, Lock lock) {
+        try {
+            repository.putLock(lock);
+            return true;
+        } catch (ObjectStoreException e) {
+            if (e.kind() != Kind.DENIED && e.kind() != Kind.FULL) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    /** Whether this cluster has a lock in a repository. */
+    boolean holds(Repository repository) {
+        return repository.locks().stream().anyMatch(lock -> lock.clusterId().equals(clusterId));
+    }
+
+    /**
+     * Returns false if the repository is read-only or full, which may be the reason for leaving it.
+     *
+     * @param id from {@link CollectionRules#copyLock}
+     */
+    public boolean lockFormer(Repository repository, ObjectId id, long nowMillis) {
+        return tryLock(repository, new Lock(id, clusterId, nowMillis, INIT));
     }
 
     /** @param id from {@link CollectionRules#fenceLock} */
@@ -85,7 +116,9 @@ public record OwnLocks(Repositories repositories, String clusterId) {
         }
     }
 
-    private static long random(RestoreRow restore) {
-        return IdBytes.id(restore.getId()).getLeastSignificantBits();
+    private long random(RestoreRow restore) {
+        return restore.getId().isEmpty()
+                ? clusterId.hashCode()
+                : IdBytes.id(restore.getId()).getLeastSignificantBits();
     }
 }

@@ -1,5 +1,6 @@
 package io.millrace.tiered.gc;
 
+import com.google.common.collect.Maps;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.Repository;
@@ -12,14 +13,17 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The blocks that a restore point names, by pack. It takes about 130 bytes for a pack, and 4 for a block. */
-final class PackUsage {
+public final class PackUsage {
     private final Map<PackId, Live> packs = new HashMap<>();
 
     /** The blocks of one pack. */
-    static final class Live {
+    public static final class Live {
         private int[] positions = new int[2];
         private int blocks;
         private long bytes;
@@ -40,15 +44,19 @@ final class PackUsage {
             isFound = PackState.of(size, neededSize) == PackState.PRESENT;
         }
 
+        public IntStream positions() {
+            return Arrays.stream(positions, 0, blocks);
+        }
+
         int blocks() {
             return blocks;
         }
 
-        long bytes() {
+        public long bytes() {
             return bytes;
         }
 
-        boolean hasBlockAt(int position) {
+        public boolean hasBlockAt(int position) {
             return Arrays.binarySearch(positions, 0, blocks, position) >= 0;
         }
     }
@@ -60,28 +68,39 @@ final class PackUsage {
      *
      * @param check throws if the work is to end
      */
-    static PackUsage read(Repository repository, Manifest manifest, Runnable check) {
+    public static PackUsage read(Repository repository, Manifest manifest, Runnable check) {
         PackUsage usage = new PackUsage();
+        forEachEntry(repository, manifest, check, entry -> {
+            if (entry.hasBlock()) {
+                usage.packs
+                        .computeIfAbsent(BlockEntries.pack(entry.getBlock()), pack -> new Live())
+                        .add(entry.getBlock());
+            }
+        });
+        usage.packs.values().forEach(live -> Arrays.sort(live.positions, 0, live.blocks));
+        return usage;
+    }
+
+    /** Passes on the entries of all shards of a restore point. */
+    static void forEachEntry(Repository repository, Manifest manifest, Runnable check, Consumer<SnapshotEntry> out) {
         for (Manifest.ShardSnapshot shard : manifest.shards()) {
             check.run();
             SnapshotMerge.merge(
                     repository.readSnapshot(shard.full(), SnapshotEntry.parser()),
                     repository.readSnapshot(shard.differential(), SnapshotEntry.parser()),
-                    entry -> {
-                        if (entry.hasBlock()) {
-                            usage.packs
-                                    .computeIfAbsent(BlockEntries.pack(entry.getBlock()), pack -> new Live())
-                                    .add(entry.getBlock());
-                        }
-                    });
+                    out);
         }
-        usage.packs.values().forEach(live -> Arrays.sort(live.positions, 0, live.blocks));
-        return usage;
+    }
+
+    /** Returns the size of the blocks in some of the packs. */
+    public long bytes(Predicate<PackId> isCounted) {
+        return Maps.filterKeys(packs, isCounted::test).values().stream()
+                .mapToLong(Live::bytes)
+                .sum();
     }
 
     /** Returns null if the restore point does not name the pack. */
-    @Nullable
-    Live of(PackId pack) {
+    public @Nullable Live of(PackId pack) {
         return packs.get(pack);
     }
 
@@ -91,7 +110,7 @@ final class PackUsage {
         return live != null && live.isFound;
     }
 
-    Set<PackId> packs() {
+    public Set<PackId> packs() {
         return Collections.unmodifiableSet(packs.keySet());
     }
 }

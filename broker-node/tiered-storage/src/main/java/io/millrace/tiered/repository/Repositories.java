@@ -11,6 +11,7 @@ import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStore;
 import io.millrace.storage.PackId;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,14 +45,24 @@ public record Repositories(ObjectStore store, String url, Supplier<ClusterImage>
         return get(image.get().backups().current());
     }
 
+    /** Returns the repository to which the cluster writes; empty: it has none yet. */
+    public Optional<Repository> findCurrent() {
+        return image.get().backups().current() == 0 ? Optional.empty() : Optional.of(current());
+    }
+
+    public boolean isCurrent(Repository repository) {
+        return findCurrent().equals(Optional.of(repository));
+    }
+
     /** Whether the cluster may upload, evict and delete. Reads are always allowed. */
     public boolean isUsable() {
         return obstacle(image.get()) == null;
     }
 
-    /** Throws the reason why the store is not {@linkplain #isUsable usable}. */
-    public void requireUsable() {
-        Fault fault = obstacle(image.get());
+    /** Throws why the cluster cannot restore. It needs no repository of its own, because the store may be read-only. */
+    public void requireRestorable() {
+        ClusterImage metadata = image.get();
+        Fault fault = metadata.backups().current() == 0 ? disagreement(metadata) : obstacle(metadata);
         if (fault != null) {
             throw fault.asException();
         }

@@ -1,5 +1,6 @@
 package io.millrace.tiered.repository;
 
+import com.google.common.base.Throwables;
 import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -38,6 +39,13 @@ public final class StoreFaults {
         }
         LOG.error("Unexpected failure in a backup", cause);
         return Fault.of(ErrorCode.INTERNAL, Repositories.RESOURCE, "Unexpected failure: " + cause);
+    }
+
+    /** Whether the store has refused a write because it is full. */
+    public static boolean isFull(Throwable failure) {
+        return Throwables.getCausalChain(failure).stream()
+                .anyMatch(
+                        cause -> cause instanceof ObjectStoreException e && e.kind() == ObjectStoreException.Kind.FULL);
     }
 
     /** Returns the fault of work that ends because the broker stops. */

@@ -40,6 +40,7 @@ final class Inventory {
     private final Set<ByteString> groupsWithPositions = new HashSet<>();
     private final Set<SnapshotEntry.CommitDecision> decisions = new HashSet<>();
     private final Map<Integer, Long> newestPacks = new HashMap<>();
+    private final Set<SnapshotEntry.Partition> partlyBackedUp = new HashSet<>();
     private final List<Damage> damage = new ArrayList<>();
     private long damagedRanges;
 
@@ -50,15 +51,20 @@ final class Inventory {
         private int leaderEpoch;
     }
 
-    private Inventory(RestorePoint point, Translation translation) {
+    private Inventory(RestorePoint point, Translation translation, PackListing packs) {
         this.point = point;
         this.translation = translation;
-        this.packs = new PackListing(point);
+        this.packs = packs;
     }
 
     /** Blocks on the object store. */
     static Inventory of(RestorePoint point, Translation translation) {
-        Inventory inventory = new Inventory(point, translation);
+        return of(point, translation, new PackListing(point));
+    }
+
+    /** @param packs may have the results of reading them */
+    static Inventory of(RestorePoint point, Translation translation, PackListing packs) {
+        Inventory inventory = new Inventory(point, translation, packs);
         point.manifest().shards().forEach(inventory::read);
         for (Topic topic : translation.topics()) {
             if (!topic.isGrowing()
@@ -94,10 +100,10 @@ final class Inventory {
             sums.leaderEpoch = Math.max(sums.leaderEpoch, entry.getPartition().getLeaderEpoch());
         } else if (entry.hasPosition()) {
             groupsWithPositions.add(entry.getPosition().getGroupId());
-        } else if (entry.hasMissing() && section.hasRecords()) {
+        } else if (entry.hasMissing() && section.isBackedUp()) {
             SnapshotEntry.MissingRange range = entry.getMissing();
             damaged(section, range.getBaseOffset(), range.getLastOffset(), "the records were not backed up");
-        } else if (entry.hasBlock() && section.hasRecords()) {
+        } else if (entry.hasBlock()) {
             SnapshotEntry.Block block = entry.getBlock();
             String defect = packs.defect(block);
             if (defect == null) {
@@ -105,6 +111,9 @@ final class Inventory {
                 sums.records += Math.min(block.getRecords(), readable);
                 sums.bytes += block.getLength();
                 newestPacks.merge(block.getRepository(), block.getPackNumber(), Math::max);
+                if (!section.isBackedUp()) {
+                    partlyBackedUp.add(section.partition());
+                }
             } else {
                 damaged(section, block.getBaseOffset(), block.getLastOffset(), defect);
             }
@@ -141,6 +150,11 @@ final class Inventory {
                             + ". Use --dry-run to list the ranges. Put the objects back, choose another restore point"
                             + " with --at, or use --skip-damaged.");
         }
+    }
+
+    /** A partition is restored empty if its backup is off, and it has no block from before that. */
+    boolean hasRecords(PartitionSections.Section section) {
+        return section.isBackedUp() || partlyBackedUp.contains(section.partition());
     }
 
     boolean isIntact(SnapshotEntry.Block block) {

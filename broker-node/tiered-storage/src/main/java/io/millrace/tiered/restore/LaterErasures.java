@@ -45,6 +45,9 @@ record LaterErasures(RestorePoint point, @Nullable ClusterImage latest, List<Str
         if (latest == null) {
             return List.of();
         }
+        if (areForgotten()) {
+            return topics;
+        }
         ErasedTopics erasures = latest.backups().erasures();
         Set<UUID> originals = new HashSet<>();
         for (Topic topic : latest.topics().all()) {
@@ -56,6 +59,12 @@ record LaterErasures(RestorePoint point, @Nullable ClusterImage latest, List<Str
                 .filter(topic -> Stream.concat(Stream.of(topic.id()), topic.formerIds().stream())
                         .anyMatch(id -> isLater(erasures.of(id)) || originals.contains(id)))
                 .toList();
+    }
+
+    /** The metadata forgets the erasures before its oldest restore point, but a lock can keep earlier ones. */
+    boolean areForgotten() {
+        return latest != null
+                && point.manifest().id().number() < latest.backups().oldestKept();
     }
 
     private boolean isLater(ErasedTopics.@Nullable Erasure erasure) {

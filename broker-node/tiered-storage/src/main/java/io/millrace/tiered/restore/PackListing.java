@@ -4,7 +4,10 @@ import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
 import io.millrace.replication.state.snapshot.BlockEntries;
+import io.millrace.storage.PackId;
+import io.millrace.tiered.gc.PackUsage;
 import io.millrace.tiered.repository.PackState;
+import io.millrace.tiered.repository.Repositories;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -16,12 +19,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sizes of the packs that a restore point can use. Each repository is listed once, when it is first needed, and takes
- * about 100 bytes for each pack. Not thread safe.
+ * The sizes of the packs that a restore point can use, and the damage in those that were read. Each repository is listed
+ * once, when it is first needed, and takes about 100 bytes for each pack. Not thread safe.
  */
 final class PackListing {
     private final RestorePoint point;
     private final Map<Integer, Map<ObjectId, Long>> sizes = new HashMap<>();
+    private final Map<PackId, PackDamage> damage = new HashMap<>();
     private final Set<ObjectId> archived = new HashSet<>();
     private final List<String> withoutDescription = new ArrayList<>();
 
@@ -32,17 +36,33 @@ final class PackListing {
         this.point = point;
     }
 
-    /** Returns why a block cannot be read; null: its pack exists, and is long enough. Blocks. */
+    private long size(PackId pack) {
+        return sizes.computeIfAbsent(pack.repository(), this::list)
+                .getOrDefault(Repositories.objectId(pack), PackState.NO_SIZE);
+    }
+
+    /** Reads blocks of a pack, and returns whether they are intact. Blocks. */
+    boolean read(PackId pack, PackUsage.Live blocks) {
+        long size = size(pack);
+        if (size == PackState.NO_SIZE) {
+            return false;
+        }
+        PackDamage.find(point.repository(pack.repository()), Repositories.objectId(pack), size, blocks)
+                .ifPresent(found -> damage.put(pack, found));
+        return !damage.containsKey(pack);
+    }
+
+    /** Returns why a block cannot be read; null: its pack is long enough, and no damage was found. Blocks. */
     @Nullable
     String defect(SnapshotEntry.Block block) {
         ObjectId pack = new ObjectId(block.getPackNumber(), block.getPackRandom());
-        long size = sizes.computeIfAbsent(block.getRepository(), this::list).getOrDefault(pack, PackState.NO_SIZE);
-        PackState state = PackState.of(size, BlockEntries.row(0, block));
+        PackState state = PackState.of(size(BlockEntries.pack(block)), BlockEntries.row(0, block));
         if (state == PackState.PRESENT) {
             if (archived.contains(pack)) {
                 neededArchives.add(point.repository(block.getRepository()).packKey(pack));
             }
-            return null;
+            PackDamage found = damage.get(BlockEntries.pack(block));
+            return found != null && found.affects().test(block.getPosition()) ? found.reason() : null;
         }
         return "object " + point.repository(block.getRepository()).packKey(pack)
                 + (state == PackState.MISSING ? " is missing" : " is truncated");
@@ -65,11 +85,11 @@ final class PackListing {
 
     private Map<ObjectId, Long> list(int number) {
         Repository repository = point.repository(number);
-        if (!repository.exists()) {
-            point.repository().requireExists(); // otherwise the whole store is unavailable
-            return Map.of();
-        }
         if (!repository.hasDescription()) {
+            if (!repository.exists()) {
+                point.repository().requireExists(); // otherwise the whole store is unavailable
+                return Map.of();
+            }
             withoutDescription.add(repository.id());
         }
         Map<ObjectId, Long> listed = new HashMap<>();

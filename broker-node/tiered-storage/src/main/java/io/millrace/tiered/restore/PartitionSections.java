@@ -16,9 +16,9 @@ final class PartitionSections {
 
     /**
      * @param topic of the source
-     * @param hasRecords false: the topic's backup is off, and it is restored empty
+     * @param isBackedUp false: the topic's backup is off, so only the records from before that are restored
      */
-    record Section(Topic topic, SnapshotEntry.Partition partition, boolean hasRecords) {}
+    record Section(Topic topic, SnapshotEntry.Partition partition, boolean isBackedUp) {}
 
     PartitionSections(Translation translation, int shard) {
         this.translation = translation;

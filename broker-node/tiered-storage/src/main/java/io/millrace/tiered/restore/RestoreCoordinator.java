@@ -103,8 +103,13 @@ public final class RestoreCoordinator implements Controller {
     private void lock(RestoreRow restore, RestorePoint point, Map<Integer, Long> newestPacks) {
         Map<Repository, Long> numbers = new HashMap<>(Map.of(point.repository(), restore.getBackup()));
         newestPacks.forEach((repository, pack) -> numbers.merge(point.repository(repository), pack, Math::max));
-        numbers.forEach(
-                (repository, number) -> locks().lockRestored(repository, number, restore, wallMillis.getAsLong()));
+        numbers.forEach((repository, number) -> {
+            if (!locks().lockRestored(repository, number, restore, wallMillis.getAsLong())) {
+                LOG.warn(
+                        "Restoring without a lock, because repository {} is read-only or full. Make sure that no cluster deletes its objects",
+                        repository.id());
+            }
+        });
         // Garbage collection deletes a manifest before it lists the locks.
         if (!point.repository().hasManifest(point.manifest().id())) {
             throw expired(restore);

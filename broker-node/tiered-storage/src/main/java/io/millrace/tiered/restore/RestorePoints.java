@@ -7,38 +7,33 @@ import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.text.Quote;
+import io.millrace.tiered.repository.Repositories;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds the restore point that a request means. Methods block on the object store.
- *
- * @param own the repository to which this cluster writes
- */
-record RestorePoints(Repository own) {
+/** Finds the restore point that a request means. Methods block on the object store. */
+record RestorePoints(Repositories repositories) {
 
     /** @throws FaultException INVALID_REQUEST if there is none, or if several repositories have one */
     RestorePoint choose(RestoreRequest request) {
-        List<Repository> all = Repository.all(own.store());
         if (!request.repository().isEmpty()) {
             return require(
-                    all.stream()
-                            .filter(one -> one.id().equals(request.repository()))
-                            .findAny()
+                    Repository.find(repositories.store(), request.repository())
                             .orElseThrow(() -> invalid("There is no repository " + Quote.of(request.repository())
                                     + " under object-store.url. To list them, run: millrace backup list")),
                     request.at());
         }
         if (request.topic() != null && meansOwn(request)) {
-            return require(own, request.at());
+            return require(repositories.current(), request.at());
         }
         // A new cluster soon has restore points of its own, which are empty.
         List<RestorePoint> found = new ArrayList<>();
-        for (Repository repository : all) {
+        for (Repository repository : Repository.all(repositories.store())) {
             newest(repository, request.at())
                     .map(id -> read(repository, id))
                     .filter(point -> point.image().topics().size() > 0)
@@ -58,14 +53,21 @@ record RestorePoints(Repository own) {
 
     /** Whether a request names this cluster's repository, or names none while that one has restore points. */
     boolean meansOwn(RestoreRequest request) {
-        return request.repository().isEmpty()
-                ? own.manifests(0).findAny().isPresent()
-                : request.repository().equals(own.id());
+        return repositories
+                .findCurrent()
+                .filter(own -> request.repository().isEmpty()
+                        ? own.manifests(0).findAny().isPresent()
+                        : request.repository().equals(own.id()))
+                .isPresent();
     }
 
     /** @throws FaultException INVALID_REQUEST if the repository has no restore point at or before the time */
     static RestorePoint require(Repository repository, @Nullable Instant at) {
-        ManifestId id = newest(repository, at)
+        return read(repository, requireId(repository, at));
+    }
+
+    static ManifestId requireId(Repository repository, @Nullable Instant at) {
+        return newest(repository, at)
                 .orElseThrow(() -> invalid("Repository " + repository.id() + " has no restore point" + by(at) + "."
                         + repository
                                 .manifests(0)
@@ -73,7 +75,6 @@ record RestorePoints(Repository own) {
                                 .map(first ->
                                         " Its oldest one is from " + Instant.ofEpochMilli(first.timeMillis()) + ".")
                                 .orElse("")));
-        return read(repository, id);
     }
 
     private static Optional<ManifestId> newest(Repository repository, @Nullable Instant at) {
@@ -84,9 +85,24 @@ record RestorePoints(Repository own) {
                 .reduce((earlier, later) -> later);
     }
 
+    /** Returns a warning if another cluster began a backup after its newest restore point, since that manifest may be lost. */
+    Optional<String> unfinishedAfter(RestorePoint newest) {
+        if (repositories.isCurrent(newest.repository())) {
+            return Optional.empty();
+        }
+        return newest.repository()
+                .snapshotParts()
+                .map(part -> part.id().number())
+                .filter(number -> number > newest.manifest().id().number())
+                .max(Comparator.naturalOrder())
+                .map(
+                        number -> "The changes up to backup " + number
+                                + " are not restored, because it has no manifest. It did not finish, or the object is missing.");
+    }
+
     /** @param ownImage this cluster's metadata, which may be newer than its newest restore point */
     LaterErasures erasuresAfter(RestorePoint point, ClusterImage ownImage) {
-        return point.repository().id().equals(own.id())
+        return repositories.isCurrent(point.repository())
                 ? new LaterErasures(point, ownImage, List.of())
                 : LaterErasures.read(point);
     }

@@ -84,6 +84,7 @@ final class RestoreRun {
                 .toList());
         ClusterImage withTopics = runningImage();
         try {
+            requireQueues(withTopics);
             Map<ByteString, UUID> groups = forEachGroup(this::createGroup);
             writePartitions(withTopics, groups);
             // Only now are they Kafka groups, which expire unless they have positions.
@@ -96,6 +97,20 @@ final class RestoreRun {
         } catch (RuntimeException e) {
             dropIfCancelled(withTopics, e);
             throw e;
+        }
+    }
+
+    /** The metadata leaves out a queue whose name was taken after it was chosen. Its backlog would then expire. */
+    private void requireQueues(ClusterImage image) {
+        for (Topic topic : translation.topics()) {
+            Topic wanted = translation.restored(topic, 0);
+            if (Objects.requireNonNull(image.topic(wanted.id())).queues().size()
+                    < wanted.queues().size()) {
+                throw Faults.invalid(
+                        "backup",
+                        "The name of a queue of topic " + wanted.qualifiedName()
+                                + " was taken during the restore. Run it again.");
+            }
         }
     }
 

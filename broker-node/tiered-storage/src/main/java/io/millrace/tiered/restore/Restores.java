@@ -14,7 +14,6 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.RestoreRow;
 import io.millrace.objects.format.ManifestId;
-import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.tiered.repository.Repositories;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,8 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.concurrent.Semaphore;
-import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -42,8 +39,7 @@ public final class Restores {
     private final Repositories repositories;
     private final RandomGenerator random;
 
-    /** A plan has the source's metadata and listings in memory. */
-    private final Semaphore planning = new Semaphore(1);
+    private final SingleReader planning = new SingleReader();
 
     private record Prepared(RestoreRow restore, Set<UUID> repositories, Inventory inventory, RestorePlan plan) {}
 
@@ -58,15 +54,15 @@ public final class Restores {
      * and lets a cluster with topics verify its own backup.
      */
     public RestorePlan plan(RestoreRequest request) {
-        return guarded(
+        return planning.run(
                 () -> isOwnBackup(request) ? verify(request) : prepare(request).plan());
     }
 
     private boolean isOwnBackup(RestoreRequest request) {
-        repositories.requireUsable();
+        repositories.requireRestorable();
         return request.topic() == null
                 && metadata.image().topics().size() > 0
-                && new RestorePoints(repositories.current()).meansOwn(request);
+                && new RestorePoints(repositories).meansOwn(request);
     }
 
     private RestorePlan verify(RestoreRequest request) {
@@ -76,13 +72,14 @@ public final class Restores {
                         new Translation(point.image(), intent(request, point).build()))
                 .plan(
                         point.image().access().users().size(),
-                        List.of("This is the cluster's own backup, which was only verified. A whole cluster can be"
-                                + " restored only into a cluster without topics."));
+                        List.of(
+                                "This is the cluster's own backup, which was only verified. A whole cluster can be"
+                                        + " restored only into a cluster without topics. To use the backup of another cluster, select it with --from."));
     }
 
     /** Returns when the metadata has stored the request. {@link #progress} shows its outcome. */
     public RestorePlan start(RestoreRequest request) {
-        Prepared prepared = guarded(() -> prepare(request));
+        Prepared prepared = planning.run(() -> prepare(request));
         prepared.inventory().requireUsable();
         new RestoreEntries(metadata, prepared.restore().getId()).begin(prepared.restore(), prepared.repositories());
         return prepared.plan();
@@ -114,23 +111,9 @@ public final class Restores {
         new RestoreEntries(metadata, restore.getId()).end(0, "The restore was cancelled.");
     }
 
-    private <T> T guarded(Supplier<T> work) {
-        if (!planning.tryAcquire()) {
-            throw Faults.failed(
-                    ErrorCode.OVERLOADED, "backup", "This broker is verifying another restore point. Try again.");
-        }
-        try {
-            return work.get();
-        } catch (ObjectStoreException e) {
-            throw e.asFault();
-        } finally {
-            planning.release();
-        }
-    }
-
     private Prepared prepare(RestoreRequest request) {
-        repositories.requireUsable();
-        RestorePoints points = new RestorePoints(repositories.current());
+        repositories.requireRestorable();
+        RestorePoints points = new RestorePoints(repositories);
         RestorePoint point = points.choose(request);
         ClusterImage image = metadata.image();
         Set<UUID> used = new TreeSet<>(Set.of(uuid(point, point.repository().id())));
@@ -150,11 +133,22 @@ public final class Restores {
                             + ". Choose a time at which it existed with --at, or another repository with --from.");
         }
         List<String> warnings = new ArrayList<>(tryOut(begun, translation));
+        if (image.backups().current() == 0) {
+            warnings.add(
+                    "This cluster cannot write to the object store so far. If the store refuses the lock, nothing keeps the"
+                            + " source cluster from deleting the restored records. See: millrace backup status");
+        }
+        if (request.at() == null) {
+            points.unfinishedAfter(point).ifPresent(warnings::add);
+        }
         LaterErasures erasures = points.erasuresAfter(point, image);
         warnings.addAll(erasures.warnings());
         List<Topic> erased = erasures.affected(topics);
         if (!erased.isEmpty()) {
-            String message = "Records were erased after " + point + ", and the restore brings them back. Topics: "
+            String message = (erasures.areForgotten()
+                            ? "Records may have been erased after the expired "
+                            : "Records were erased after ")
+                    + point + ", and the restore brings them back. Topics: "
                     + names(erased.stream().map(Topic::qualifiedName).toList()) + ".";
             if (!request.withErasedRecords()) {
                 throw Faults.invalid(
@@ -200,7 +194,7 @@ public final class Restores {
         List<String> warnings = new ArrayList<>();
         warn(
                 warnings,
-                "These topics are restored without records, because their backup is off",
+                "These topics lack the records that they received while their backup is off",
                 topics.stream()
                         .filter(topic -> !PartitionSections.isBackedUp(topic))
                         .map(Topic::qualifiedName)

@@ -77,13 +77,14 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
         Topic topic = target.topics().apply(translation.id(section.topic().id()));
         SnapshotEntry.Partition.Builder partition =
                 section.partition().toBuilder().setTopicId(IdBytes.of(topic.id()));
-        if (!section.hasRecords()) {
+        if (!inventory.hasRecords(section)) {
             partition.setLogStart(partition.getLogEnd()).setLastStableOffset(partition.getLogEnd());
         }
         Topic.Link link = topic.partitions().get(partition.getNumber()).chain().get(0);
         RowWriter writer = target.writers().apply(link.shard());
         writer.begin(partition.build(), link.epochBase(), snapshotMicros);
-        open = new Open(topic, new PartitionId(topic.id(), partition.getNumber()), writer, section.hasRecords());
+        open = new Open(
+                topic, new PartitionId(topic.id(), partition.getNumber()), writer, inventory.hasRecords(section));
     }
 
     private void copy(SnapshotEntry entry, Open partition) {
@@ -93,7 +94,7 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
                 copy.getBlockBuilder()
                         .setRepository(target.repositories()
                                 .applyAsInt(entry.getBlock().getRepository()));
-                yield partition.hasRecords() && inventory.isIntact(entry.getBlock());
+                yield inventory.isIntact(entry.getBlock());
             }
             case ABORTED, COMPACTION -> partition.hasRecords();
             case EPOCH -> true;

@@ -23,6 +23,9 @@ final class PackUploads {
     private PackWriter pack = new PackWriter();
     private ObjectId id;
 
+    /** Whether the pack replaces blocks, whose former packs may then be deleted. */
+    private boolean replaces;
+
     /** @param uploaded receives each block once it is in the store, also if the shard has skipped it */
     PackUploads(Run run, Shard shard, Consumer<ExtentRow> uploaded) {
         this.run = run;
@@ -33,6 +36,7 @@ final class PackUploads {
 
     void add(BuiltBlock block) {
         BlockPlan plan = block.plan();
+        replaces |= plan.replaces();
         PackIndex.Block added = pack.add(
                 run.topicName(plan.id()),
                 PackIndex.Block.newBuilder()
@@ -58,7 +62,11 @@ final class PackUploads {
             return;
         }
         run.check();
-        var unusedSize = run.repository().putPack(id, pack);
+        if (replaces) {
+            run.repository().putVerifiedPack(id, pack);
+        } else {
+            var unusedSize = run.repository().putPack(id, pack);
+        }
         pack = new PackWriter();
         id = run.newObjectId();
         var unusedCount = shard.blockCommands().commit(run.number(), blocks);

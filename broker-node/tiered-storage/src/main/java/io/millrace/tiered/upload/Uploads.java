@@ -21,6 +21,7 @@ import io.millrace.replication.shard.ShardSnapshot;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.tiered.repository.StoreFaults;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -59,6 +60,7 @@ public final class Uploads implements AutoCloseable {
     private final LongConsumer writeDelays;
     private final RandomGenerator random;
     private final LongSupplier nanos;
+    private final InstantSource clock;
 
     /** Of the shards that this broker leads. */
     @GuardedBy("this")
@@ -83,7 +85,8 @@ public final class Uploads implements AutoCloseable {
             Executor threads,
             LongConsumer writeDelays,
             RandomGenerator random,
-            LongSupplier nanos) {
+            LongSupplier nanos,
+            InstantSource clock) {
         this.shards = shards;
         this.repositories = repositories;
         this.configs = configs;
@@ -91,6 +94,7 @@ public final class Uploads implements AutoCloseable {
         this.writeDelays = writeDelays;
         this.random = random;
         this.nanos = nanos;
+        this.clock = clock;
     }
 
     public void register(PeerHandlers handlers) {
@@ -120,7 +124,22 @@ public final class Uploads implements AutoCloseable {
                         .setBacklogBytes(uploader.backlogBytes());
             }
         }
-        return response.setClockNanos(nanos.getAsLong()).build();
+        if (request.getWithLogStarts()) {
+            followLeadership().values().forEach(uploader -> addLogStarts(uploader.shard(), response));
+        }
+        return response.setClockNanos(nanos.getAsLong())
+                .setWallMillis(clock.millis())
+                .build();
+    }
+
+    private static void addLogStarts(Shard shard, QueryBackupResponse.Builder response) {
+        shard.table()
+                .all()
+                .filter(partition -> partition.logStart() > 0)
+                .forEach(partition -> response.addLogStartsBuilder()
+                        .setTopicId(IdBytes.of(partition.id().topic()))
+                        .setNumber(partition.id().number())
+                        .setOffset(partition.logStart()));
     }
 
     /** Returns the uploaders of the shards that this broker leads now, and forgets the others. */
@@ -169,6 +188,7 @@ public final class Uploads implements AutoCloseable {
         boolean isMissed = fault.code() == ErrorCode.NOT_LEADER || fault.code() == ErrorCode.UNKNOWN_OUTCOME;
         return AwaitBackupResponse.Shard.newBuilder()
                 .setFailure(isMissed ? "" : fault.message())
+                .setStoreFull(StoreFaults.isFull(failure))
                 .build();
     }
 

@@ -8,6 +8,7 @@ import io.millrace.objects.store.DirectoryStore;
 import io.millrace.tiered.repository.Repositories;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Random;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,9 +27,11 @@ class BackupLeaderTest {
                     broker -> false,
                     Duration.ofMinutes(1),
                     Duration.ofDays(1),
+                    Duration.ofHours(1),
                     Duration.ZERO,
                     new Random(1),
-                    () -> 0);
+                    () -> 0,
+                    InstantSource.system());
 
             metadata.assertWritesOnlyInItsTerm(
                     successor,

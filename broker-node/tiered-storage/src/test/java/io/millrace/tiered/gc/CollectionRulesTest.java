@@ -13,15 +13,20 @@ final class CollectionRulesTest {
 
     @Test
     void theOldestKeptPointCoversTheStartOfTheRetention() {
-        assertThat(CollectionRules.oldestKept(POINTS, 0, 299)).isNull();
-        assertThat(CollectionRules.oldestKept(POINTS, 0, 799)).isEqualTo(POINTS.get(1));
-        assertThat(CollectionRules.oldestKept(POINTS, 0, Long.MAX_VALUE)).isEqualTo(POINTS.get(2));
+        assertThat(CollectionRules.oldestKept(POINTS, 0, 299, ManifestId::timeMillis))
+                .isNull();
+        assertThat(CollectionRules.oldestKept(POINTS, 0, 799, ManifestId::timeMillis))
+                .isEqualTo(POINTS.get(1));
+        assertThat(CollectionRules.oldestKept(POINTS, 0, Long.MAX_VALUE, ManifestId::timeMillis))
+                .isEqualTo(POINTS.get(2));
     }
 
     @Test
     void aLateManifestOrALongerRetentionNeverLowersIt() {
-        assertThat(CollectionRules.oldestKept(POINTS, 5, 300)).isEqualTo(POINTS.get(1));
-        assertThat(CollectionRules.oldestKept(POINTS, 6, 500)).isNull();
+        assertThat(CollectionRules.oldestKept(POINTS, 5, 300, ManifestId::timeMillis))
+                .isEqualTo(POINTS.get(1));
+        assertThat(CollectionRules.oldestKept(POINTS, 6, 500, ManifestId::timeMillis))
+                .isNull();
     }
 
     @Test

@@ -180,7 +180,8 @@ final class ModelCluster {
             boolean mayPassOther =
                     seen.current() != SHARED || other == null || other.hasLocked || other.hasIgnoredOther;
             long time = Math.min(random.nextLong(seen.oldestKept() + 8), mayPassOther ? Long.MAX_VALUE : lastCommon);
-            oldest = repository.manifests.get(CollectionRules.oldestKept(points, seen.oldestKept(), time));
+            oldest = repository.manifests.get(
+                    CollectionRules.oldestKept(points, seen.oldestKept(), time, ManifestId::timeMillis));
             endUnless(oldest != null);
         }
 

@@ -27,6 +27,8 @@ import io.millrace.v1.RestoreBackupRequest;
 import io.millrace.v1.RestoreBackupResponse;
 import io.millrace.v1.TestObjectStoreRequest;
 import io.millrace.v1.TestObjectStoreResponse;
+import io.millrace.v1.VerifyBackupRequest;
+import io.millrace.v1.VerifyBackupResponse;
 import java.util.List;
 import java.util.function.Function;
 
@@ -102,6 +104,11 @@ public final class BackupService extends BackupServiceGrpc.BackupServiceImplBase
     @Override
     public void restoreBackup(RestoreBackupRequest request, StreamObserver<RestoreBackupResponse> responses) {
         restores.run(request, (ServerCallStreamObserver<RestoreBackupResponse>) responses);
+    }
+
+    @Override
+    public void verifyBackup(VerifyBackupRequest request, StreamObserver<VerifyBackupResponse> responses) {
+        restores.verify(request, (ServerCallStreamObserver<VerifyBackupResponse>) responses);
     }
 
     @Override

@@ -30,7 +30,12 @@ final class BackupWire {
                 .setLiveBytes(status.getLiveBytes())
                 .setDeadBytes(status.getDeadBytes())
                 .setIntervalMillis(status.getIntervalMillis())
-                .setRetentionMillis(status.getRetentionMillis());
+                .setRetentionMillis(status.getRetentionMillis())
+                .setNewestAgeMillis(status.getNewestAgeMillis())
+                .addAllDependencies(status.getDependenciesList());
+        if (status.hasVerification()) {
+            wire.setVerification(status.getVerification());
+        }
         if (status.hasOldest() && status.hasNewest()) {
             wire.setOldest(
                     point(status.getOldest().getNumber(), status.getOldest().getTimeMillis()));

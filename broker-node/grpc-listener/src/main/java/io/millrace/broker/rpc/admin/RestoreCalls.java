@@ -6,20 +6,24 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.broker.rpc.call.Unary;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.tiered.TieredStorage;
 import io.millrace.tiered.repository.Repositories;
+import io.millrace.tiered.repository.StoreFaults;
 import io.millrace.tiered.restore.RestorePlan;
 import io.millrace.tiered.restore.RestoreProgress;
 import io.millrace.tiered.restore.RestoreRequest;
 import io.millrace.v1.RestoreBackupRequest;
 import io.millrace.v1.RestoreBackupResponse;
+import io.millrace.v1.VerifyBackupRequest;
+import io.millrace.v1.VerifyBackupResponse;
 import java.time.Instant;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Executes calls that restore a backup. Each occupies a thread of the pool for blocking calls until it ends. */
+/** Executes calls that restore or verify a backup. Each occupies a thread of the pool for blocking calls until it ends. */
 record RestoreCalls(TieredStorage storage, Errors errors, Gate gate) {
     private static final long LOOK_MILLIS = 100;
 
@@ -42,6 +46,35 @@ record RestoreCalls(TieredStorage storage, Errors errors, Gate gate) {
             responses.onError(errors.exception(stopping()));
         } catch (RuntimeException e) {
             responses.onError(errors.exception(e));
+        }
+    }
+
+    void verify(VerifyBackupRequest wire, ServerCallStreamObserver<VerifyBackupResponse> responses) {
+        responses.setOnCancelHandler(() -> {});
+        Unary.answer(responses, errors, () -> {
+            Instant at = wire.hasAtMillis() ? Instant.ofEpochMilli(wire.getAtMillis()) : null;
+            RestorePlan result = storage.verify(
+                    Callers.current(), wire.getRepository(), at, (bytes, total) -> report(responses, bytes, total));
+            return VerifyBackupResponse.newBuilder()
+                    .setResult(BackupWire.plan(result))
+                    .build();
+        });
+    }
+
+    /** Sends the progress of a verification unless the client is slow, or ends the verification. */
+    private void report(ServerCallStreamObserver<VerifyBackupResponse> responses, long bytes, long totalBytes) {
+        if (Context.current().isCancelled()) {
+            throw Faults.failed(ErrorCode.CANCELLED, Repositories.RESOURCE, "The verification was cancelled.");
+        }
+        if (gate.isStopping()) {
+            throw StoreFaults.stopping();
+        }
+        if (responses.isReady()) {
+            responses.onNext(VerifyBackupResponse.newBuilder()
+                    .setProgress(VerifyBackupResponse.Progress.newBuilder()
+                            .setCheckedBytes(bytes)
+                            .setTotalBytes(totalBytes))
+                    .build());
         }
     }
 

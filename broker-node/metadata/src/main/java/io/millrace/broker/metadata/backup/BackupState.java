@@ -1,14 +1,21 @@
 package io.millrace.broker.metadata.backup;
 
 import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Iterables;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.BackupRow;
+import io.millrace.internal.v1.BackupRow.Verification;
 import io.millrace.internal.v1.RestoreRow;
+import io.millrace.storage.PackId;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param oldestKept the oldest restore point that garbage collection keeps; it never falls
  * @param isFenced whether another cluster writes to the current repository. Nothing is uploaded, evicted or deleted then
  * @param restore the latest one; its state is NONE if there was none
+ * @param verification the last one in the current repository; its restore point is 0 if there was none
  */
 public record BackupState(
         Map<Integer, String> urls,
@@ -31,12 +39,24 @@ public record BackupState(
         long oldestKept,
         boolean isFenced,
         ErasedTopics erasures,
-        RestoreRow restore) {
+        RestoreRow restore,
+        Verification verification) {
     public static final BackupState NONE = new BackupState(
-            Map.of(), List.of(), 0, List.of(), 0, false, ErasedTopics.NONE, RestoreRow.getDefaultInstance());
+            Map.of(),
+            List.of(),
+            0,
+            List.of(),
+            0,
+            false,
+            ErasedTopics.NONE,
+            RestoreRow.getDefaultInstance(),
+            Verification.getDefaultInstance());
 
     /** The number of backups whose tokens are kept. */
     public static final int KEPT_TOKENS = 16;
+
+    /** The maximum number of damaged packs that are recorded. A later verification finds the others. */
+    public static final int MAX_DAMAGED_PACKS = 2_000;
 
     private static final String RESOURCE = "backup";
 
@@ -76,7 +96,8 @@ public record BackupState(
 
     /** Returns the state without what the routine of backups changes. */
     public BackupState withoutProgress() {
-        return new BackupState(Map.of(), repositories, current, List.of(), 0, false, erasures, restore);
+        return new BackupState(
+                Map.of(), repositories, current, List.of(), 0, false, erasures, restore, NONE.verification);
     }
 
     /** @param url empty: the broker has none */
@@ -87,7 +108,8 @@ public record BackupState(
         } else {
             next.put(broker, url);
         }
-        return new BackupState(next, repositories, current, begun, oldestKept, isFenced, erasures, restore);
+        return new BackupState(
+                next, repositories, current, begun, oldestKept, isFenced, erasures, restore, verification);
     }
 
     /** Gives a repository a number, so that rows can name its packs. */
@@ -95,7 +117,15 @@ public record BackupState(
         return repositories.contains(id)
                 ? this
                 : new BackupState(
-                        urls, append(repositories, id), current, begun, oldestKept, isFenced, erasures, restore);
+                        urls,
+                        append(repositories, id),
+                        current,
+                        begun,
+                        oldestKept,
+                        isFenced,
+                        erasures,
+                        restore,
+                        verification);
     }
 
     /** Continues in a new repository, and lifts the fence. */
@@ -107,7 +137,7 @@ public record BackupState(
             throw refused("The cluster has changed its repository meanwhile.");
         }
         List<UUID> all = append(repositories, id);
-        return new BackupState(urls, all, all.size(), begun, oldestKept, false, erasures, restore);
+        return new BackupState(urls, all, all.size(), begun, oldestKept, false, erasures, restore, NONE.verification);
     }
 
     public BackupState begin(Begun backup) {
@@ -121,7 +151,15 @@ public record BackupState(
         }
         List<Begun> kept = begun.subList(begun.size() < KEPT_TOKENS ? 0 : 1, begun.size());
         return new BackupState(
-                urls, repositories, current, append(kept, backup), oldestKept, isFenced, erasures, restore);
+                urls,
+                repositories,
+                current,
+                append(kept, backup),
+                oldestKept,
+                isFenced,
+                erasures,
+                restore,
+                verification);
     }
 
     /** Refuses unless this is the last backup that began. */
@@ -148,14 +186,16 @@ public record BackupState(
                         restorePoint,
                         isFenced,
                         erasures.collected(restorePoint),
-                        restore);
+                        restore,
+                        verification);
     }
 
     /** Has no effect if the cluster has left that repository, or if the manifest is not {@linkplain #isForeign foreign}. */
     public BackupState fence(int repository, Begun manifest) {
         return repository != current || current == 0 || !isForeign(manifest)
                 ? this
-                : new BackupState(urls, repositories, current, begun, oldestKept, true, erasures, restore);
+                : new BackupState(
+                        urls, repositories, current, begun, oldestKept, true, erasures, restore, verification);
     }
 
     /**
@@ -173,7 +213,8 @@ public record BackupState(
                         oldestKept,
                         true,
                         erasures,
-                        restore);
+                        restore,
+                        verification);
     }
 
     /** Records that the packs written so far may contain erased records of a topic. */
@@ -194,11 +235,35 @@ public record BackupState(
     }
 
     public BackupState withRestore(RestoreRow next) {
-        return new BackupState(urls, repositories, current, begun, oldestKept, isFenced, erasures, next);
+        return new BackupState(urls, repositories, current, begun, oldestKept, isFenced, erasures, next, verification);
+    }
+
+    /** Records a verification. Packs stay damaged until they are cleared, because a sample does not read all of them. */
+    public BackupState verified(int repository, Verification result, List<BackupRow.Pack> cleared) {
+        if (repository != current) {
+            return this;
+        }
+        Set<BackupRow.Pack> damaged = new LinkedHashSet<>(verification.getDamagedPacksList());
+        cleared.forEach(damaged::remove);
+        damaged.addAll(result.getDamagedPacksList());
+        Verification.Builder next =
+                result.toBuilder().clearDamagedPacks().addAllDamagedPacks(Iterables.limit(damaged, MAX_DAMAGED_PACKS));
+        if (result.getDamage().isEmpty() && !damaged.isEmpty()) {
+            next.setDamage(verification.getDamage());
+        }
+        return new BackupState(
+                urls, repositories, current, begun, oldestKept, isFenced, erasures, restore, next.build());
+    }
+
+    /** Returns the packs that verifications have found damaged. */
+    public Set<PackId> damagedPacks() {
+        return verification.getDamagedPacksList().stream()
+                .map(pack -> new PackId(pack.getRepository(), pack.getNumber(), pack.getRandom()))
+                .collect(Collectors.toUnmodifiableSet());
     }
 
     private BackupState with(ErasedTopics next) {
-        return new BackupState(urls, repositories, current, begun, oldestKept, isFenced, next, restore);
+        return new BackupState(urls, repositories, current, begun, oldestKept, isFenced, next, restore, verification);
     }
 
     private void requireWritable() {

@@ -24,7 +24,7 @@ public enum TopicSetting {
             new Choice(List.of("on", "off"), UnaryOperator.identity()),
             "on",
             "Whether new records are uploaded to the broker's `object-store.url`. With `off` they stay on the local"
-                    + " disks, and the topic is restored empty. Requires formats 3."),
+                    + " disks, and a restore has only the earlier ones. Requires formats 3."),
     CLEANUP_POLICY(
             "cleanup.policy",
             "cleanup.policy",

@@ -282,7 +282,7 @@ final class EntryDecision {
     }
 
     private static Outcome changeBackups(ClusterImage image, BackupCommand command) {
-        Formats.require(Formats.THIRD, image, "The command");
+        Formats.require(command.hasVerified() ? Formats.FOURTH : Formats.THIRD, image, "The command");
         BackupState changed;
         try {
             changed = BackupCodec.apply(image.backups(), command);

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.backup.ErasedTopics;
 import io.millrace.broker.metadata.backup.ErasedTopics.Erasure;
+import io.millrace.broker.metadata.backup.codec.BackupCodec;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.Formats;
@@ -197,5 +198,38 @@ final class BackupRowsTest {
 
         assertThat(state.erasures().byTopic()).containsOnlyKeys(ErasedTopics.ALL_TOPICS);
         assertThat(state.erasures().of(new UUID(9, 1))).isEqualTo(new Erasure(1, 0));
+    }
+
+    private static BackupCommand.Builder verified(long restorePoint, String damage) {
+        BackupCommand.Builder command = command();
+        command.getVerifiedBuilder()
+                .setRepository(1)
+                .getVerificationBuilder()
+                .setRestorePoint(restorePoint)
+                .setDamage(damage);
+        return command;
+    }
+
+    @Test
+    void damageIsKeptUntilAVerificationClearsItsPack() {
+        BackupRow.Pack pack = BackupRow.Pack.newBuilder()
+                .setRepository(1)
+                .setNumber(2)
+                .setRandom(3)
+                .build();
+        BackupCommand.Builder found = verified(1, "x");
+        found.getVerifiedBuilder().getVerificationBuilder().addDamagedPacks(pack);
+        BackupCommand.Builder repaired = verified(3, "");
+        repaired.getVerifiedBuilder().addCleared(pack);
+        assertThat(apply(started, found)).as("before formats 4").isInstanceOf(Outcome.Refused.class);
+
+        ClusterImage sampled = after(changed(started.raiseFormats(Formats.FOURTH)), found, verified(2, ""));
+
+        BackupRow row = BackupCodec.row(sampled.backups());
+        assertThat(HexFormat.of().formatHex(row.toByteArray()))
+                .endsWith("aa011408022a0178320d08011002190300000000000000");
+        assertThat(BackupCodec.state(row)).isEqualTo(sampled.backups());
+        assertThat(after(sampled, repaired).backups().verification())
+                .isEqualTo(repaired.getVerified().getVerification());
     }
 }

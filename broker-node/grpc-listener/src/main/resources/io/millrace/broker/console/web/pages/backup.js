@@ -17,11 +17,12 @@ import { html, when } from '../view.js';
 const LATE_MILLIS = 15 * 60000;
 
 /** @type {(status: Api.BackupStatus) => Finding[]} */
-function findingsOf({ state, error, lagMillis, intervalMillis }) {
+function findingsOf({ state, error, lagMillis, intervalMillis, verification }) {
   if (state === 'FENCED') {
     const advice = 'This cluster was recovered or rolled back, or a copy of it uses its repository. Run: millrace backup init';
     return [{ tone: 'bad', text: 'Backups have stopped.', advice }];
   }
+  if (verification?.damaged) return [{ tone: 'bad', text: 'The backup is damaged.', advice: error }];
   if (error) return [{ tone: 'bad', text: state === 'WAITING' ? 'Backups cannot start.' : 'Backups are failing.', advice: error }];
   if (Number(lagMillis) <= LATE_MILLIS + Number(intervalMillis)) return [];
   const advice = 'Check that all shards have a leader, and that the object store keeps up with the writes.';
@@ -48,6 +49,12 @@ function restoreState({ state, topic, restorePoint, partitions, restoredPartitio
     ${when(error, () => `Retrying: ${error}`)} ${button(cancelRestore)}`);
 }
 
+/** @param {Api.BackupVerification} verification */
+function verificationText({ restorePoint, checkedBytes, totalBytes, damaged }) {
+  const read = Number(checkedBytes) < Number(totalBytes) ? `a sample of ${bytes(checkedBytes)}` : 'all records';
+  return `Restore point ${restorePoint}${damaged ? ' is damaged' : `, ${read}, no damage`}`;
+}
+
 /** @param {Api.BackupStatus} status */
 const storeProperties = (status) =>
   properties([
@@ -55,6 +62,7 @@ const storeProperties = (status) =>
     ['Repository', status.repository || undefined],
     ['Interval', period(status.intervalMillis)],
     ['Retention', period(status.retentionMillis)],
+    ['Last verification', status.verification && verificationText(status.verification)],
     ['Used by the newest restore point', Number(status.liveBytes) ? bytes(status.liveBytes) : undefined],
     ['Other data', Number(status.deadBytes) ? bytes(status.deadBytes) : undefined],
     ['Topics with erased records in the store', status.pendingErasures ? count(status.pendingErasures) : undefined],
@@ -94,6 +102,14 @@ const lockNotices = ({ locks, url }) =>
     ),
   );
 
+/** @param {Api.RepositoryDependency} dependency */
+function dependencyNotice({ repository, remainingBytes, locked }) {
+  const remaining = Number(remainingBytes) < 0 ? 'Its records are' : `${bytes(remainingBytes)} are`;
+  const need = Number(remainingBytes) === 0 ? 'Earlier restore points need it.' : `${remaining} not copied yet.`;
+  const text = `Do not delete repository ${repository}. ${need}`;
+  return locked ? notice(text) : notice(`${text} It is not locked, because it is read-only or full.`, 'warn');
+}
+
 /** @type {Page} */
 export function backupPage(_, signal) {
   const described = poll(signal, 3, (options) => call('Backup.DescribeBackup', {}, options));
@@ -122,10 +138,12 @@ export function backupPage(_, signal) {
             figures([
               ['Restorable from', time(status.oldest?.timeMillis)],
               ['Restorable to', time(status.newest?.timeMillis)],
+              ['Newest restore point', status.newest ? `${duration(status.newestAgeMillis)} ago` : 'none'],
+              ['Verified', status.verification ? `${duration(status.verification.ageMillis)} ago` : 'not yet'],
               ['Lag', duration(status.lagMillis)],
               ['To upload', bytes(status.backlogBytes)],
             ]),
-            section('Object store', [storeProperties(status), lockNotices(status)]),
+            section('Object store', [storeProperties(status), lockNotices(status), status.dependencies.map(dependencyNotice)]),
             when(may('administrator'), () => section('Repositories', loaded(listed, repositoryTable))),
           ],
     )}`;

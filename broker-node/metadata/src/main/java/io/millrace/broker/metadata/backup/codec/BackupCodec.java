@@ -39,6 +39,11 @@ public final class BackupCodec {
                                 .map(IdBytes::id)
                                 .toList(),
                         command.getCleaned().getRestorePoint());
+            case VERIFIED ->
+                state.verified(
+                        command.getVerified().getRepository(),
+                        command.getVerified().getVerification(),
+                        command.getVerified().getClearedList());
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };
     }
@@ -61,6 +66,9 @@ public final class BackupCodec {
         if (!state.restore().getId().isEmpty()) {
             row.setRestore(state.restore());
         }
+        if (state.verification().getRestorePoint() > 0) {
+            row.setVerification(state.verification());
+        }
         return row.build();
     }
 
@@ -79,7 +87,8 @@ public final class BackupCodec {
                 row.getOldestKept(),
                 row.getFenced(),
                 new ErasedTopics(erasures),
-                row.getRestore());
+                row.getRestore(),
+                row.getVerification());
     }
 
     private static BackupState.Begun begun(BackupRow.Begun row) {

@@ -1,0 +1,193 @@
+package io.millrace.tiered.restore;
+
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Sets;
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.common.Faults;
+import io.millrace.internal.v1.BackupCommand;
+import io.millrace.internal.v1.BackupRow;
+import io.millrace.internal.v1.RestoreRow;
+import io.millrace.objects.format.ManifestId;
+import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.storage.PackId;
+import io.millrace.tiered.gc.PackUsage;
+import io.millrace.tiered.repository.Repositories;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Verifies restore points: it reads their snapshots, lists their packs, and reads all or some of these. The result for the
+ * cluster's newest restore point is stored in the metadata, from where the next backups repair the damage. The caller checks
+ * the permissions. Thread safe. Methods block, and throw {@link FaultException}.
+ */
+public final class Verifications {
+    private static final long SAMPLE_BYTES = 128 << 20;
+    private static final int SAMPLE_PACKS = 64;
+
+    private final MetadataShard metadata;
+    private final Repositories repositories;
+    private final InstantSource clock;
+
+    private final SingleReader running = new SingleReader();
+
+    /** Receives the progress, and throws to end the verification. */
+    public interface Listener {
+        void checked(long bytes, long totalBytes);
+    }
+
+    public Verifications(MetadataShard metadata, Repositories repositories, InstantSource clock) {
+        this.metadata = metadata;
+        this.repositories = repositories;
+        this.clock = clock;
+    }
+
+    /**
+     * Reads a whole restore point, and returns its content with the damaged records.
+     *
+     * @param repository empty: the cluster's own, or else the only one that has restore points
+     * @param at null: the newest restore point
+     */
+    public RestorePlan verify(String repository, @Nullable Instant at, Listener listener) {
+        return running.run(() -> {
+            RestoreRequest request = new RestoreRequest(repository, at, null, false, false);
+            RestorePoints points = new RestorePoints(repositories);
+            if (!points.meansOwn(request)) {
+                return read(points.choose(request), PackUsage::packs, listener).plan();
+            }
+            return at == null
+                    ? verifyNewest(PackUsage::packs, listener)
+                    : read(RestorePoints.require(repositories.current(), at), PackUsage::packs, listener)
+                            .plan();
+        });
+    }
+
+    /** Verifies the cluster's newest restore point, with a bounded sample of its packs and of those that were damaged. */
+    public void sample(RandomGenerator random, Listener listener) {
+        var unused = running.run(() ->
+                verifyNewest(usage -> sample(usage, metadata.image().backups().damagedPacks(), random), listener));
+    }
+
+    /** Includes the oldest pack, which a lifecycle rule would affect first, and the newest, which shows corrupted uploads. */
+    static Set<PackId> sample(PackUsage usage, Set<PackId> damaged, RandomGenerator random) {
+        List<PackId> all = new ArrayList<>(usage.packs());
+        Collections.shuffle(all, new Random(random.nextLong()));
+        Comparator<PackId> byAge = Comparator.comparingLong(PackId::backup);
+        Set<PackId> candidates = new LinkedHashSet<>();
+        all.stream().min(byAge).ifPresent(candidates::add);
+        all.stream().max(byAge).ifPresent(candidates::add);
+        candidates.addAll(all.subList(0, Math.min(SAMPLE_PACKS, all.size())));
+        return Sets.union(
+                withinBudget(usage, Iterables.filter(all, damaged::contains)), withinBudget(usage, candidates));
+    }
+
+    private static Set<PackId> withinBudget(PackUsage usage, Iterable<PackId> candidates) {
+        Set<PackId> chosen = new HashSet<>();
+        long bytes = 0;
+        for (PackId pack : Iterables.limit(candidates, SAMPLE_PACKS)) {
+            if (bytes < SAMPLE_BYTES) {
+                chosen.add(pack);
+                bytes += Objects.requireNonNull(usage.of(pack)).bytes();
+            }
+        }
+        return chosen;
+    }
+
+    private record Result(RestorePlan plan, PackUsage usage, Set<PackId> checked, Set<PackId> damaged) {}
+
+    private static Result read(RestorePoint point, Function<PackUsage, Set<PackId>> choice, Listener listener) {
+        PackUsage usage = PackUsage.read(point.repository(), point.manifest(), () -> listener.checked(0, 0));
+        PackListing packs = new PackListing(point);
+        Set<PackId> chosen = choice.apply(usage);
+        Set<PackId> damaged = new HashSet<>();
+        long total = usage.bytes(chosen::contains);
+        long checked = 0;
+        for (PackId pack : chosen) {
+            PackUsage.Live blocks = Objects.requireNonNull(usage.of(pack));
+            if (!packs.read(pack, blocks)) {
+                damaged.add(pack);
+            }
+            checked += blocks.bytes();
+            listener.checked(checked, total);
+        }
+        RestorePlan plan = Inventory.of(point, new Translation(point.image(), RestoreRow.getDefaultInstance()), packs)
+                .plan(point.image().access().users().size(), List.of());
+        requireKept(point.repository(), point.manifest().id());
+        return new Result(plan, usage, chosen, damaged);
+    }
+
+    /** Garbage collection deletes a manifest first. The objects that it deletes afterwards are not damage. */
+    private static void requireKept(Repository repository, ManifestId point) {
+        if (!repository.hasManifest(point)) {
+            throw Faults.unavailable(
+                    Repositories.RESOURCE,
+                    "Restore point " + point.number() + " has expired during its verification. Try again.");
+        }
+    }
+
+    private RestorePlan verifyNewest(Function<PackUsage, Set<PackId>> choice, Listener listener) {
+        BackupState before = metadata.image().backups();
+        Repository repository = repositories.get(before.current());
+        ManifestId newest = RestorePoints.requireId(repository, null);
+        BackupCommand.Verified.Builder verified =
+                BackupCommand.Verified.newBuilder().setRepository(before.current());
+        BackupRow.Verification.Builder row = verified.getVerificationBuilder().setRestorePoint(newest.number());
+        Result result;
+        try {
+            result = read(RestorePoint.read(repository, newest), choice, listener);
+        } catch (ObjectStoreException e) {
+            if (e.isLoss()) {
+                requireKept(repository, newest);
+                row.setDamage(String.valueOf(e.getMessage()));
+                store(verified);
+            }
+            throw e;
+        }
+        row.setCheckedBytes(result.usage().bytes(result.checked()::contains))
+                .setTotalBytes(result.usage().bytes(any -> true));
+        if (result.plan().damagedRanges() > 0) {
+            row.setDamage(result.plan().damage().get(0).toString());
+            result.damaged().stream()
+                    .limit(BackupState.MAX_DAMAGED_PACKS)
+                    .map(Verifications::message)
+                    .forEach(row::addDamagedPacks);
+        }
+        before.damagedPacks().stream()
+                .filter(pack ->
+                        result.usage().of(pack) == null || result.checked().contains(pack))
+                .map(Verifications::message)
+                .forEach(verified::addCleared);
+        store(verified);
+        return result.plan();
+    }
+
+    private static BackupRow.Pack message(PackId pack) {
+        return BackupRow.Pack.newBuilder()
+                .setRepository(pack.repository())
+                .setNumber(pack.backup())
+                .setRandom(pack.random())
+                .build();
+    }
+
+    /** The newest restore point of a fenced cluster may be that of its clone. */
+    private void store(BackupCommand.Verified.Builder verified) {
+        if (metadata.image().formats() >= Formats.FOURTH && repositories.isUsable()) {
+            verified.getVerificationBuilder().setTimeMillis(clock.millis());
+            var unused = metadata.changeBackups(BackupCommand.newBuilder().setVerified(verified));
+        }
+    }
+}
