@@ -28,6 +28,8 @@ public final class Mirrors {
     private static final long SOURCE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
     private static final int MAX_DIFFERENCES = 1_000;
+    /** A step of a comparison ends without progress if the source has throttled it for 10 seconds. */
+    private static final int MAX_THROTTLED_STEPS = 60;
 
     private final UnaryCalls brokers;
     private final UnaryCalls patient;
@@ -203,12 +205,21 @@ public final class Mirrors {
             // Without this limit the comparison would follow a busy partition for ever.
             long end = partition.logEnd().orElse(Long.MAX_VALUE);
             boolean isDone = false;
+            int throttledSteps = 0;
             while (!isDone && differences.size() < MAX_DIFFERENCES) {
                 VerifyMirrorResponse step = patient.call(MirrorCalls.VERIFY, request.build());
                 records += step.getRecords();
                 step.getDifferencesList()
                         .forEach(one -> differences.add(new Difference(
                                 partition.partition(), one.getFirstOffset(), one.getLastOffset(), one.getReason())));
+                throttledSteps = step.getNextOffset() > request.getFromOffset() ? 0 : throttledSteps + 1;
+                if (throttledSteps == MAX_THROTTLED_STEPS) {
+                    throw Failures.of(Faults.failed(
+                            ErrorCode.SOURCE_UNAVAILABLE,
+                            "topic/" + topic,
+                            "The source has throttled link " + link + " for 10 minutes without returning a batch."
+                                    + " Raise the link's read quota at the source."));
+                }
                 request.setFromOffset(step.getNextOffset());
                 isDone = step.getDone() || step.getNextOffset() >= end;
             }

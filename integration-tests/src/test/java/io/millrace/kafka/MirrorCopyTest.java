@@ -2,6 +2,7 @@ package io.millrace.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.PreferredLeaders;
@@ -13,6 +14,7 @@ import io.millrace.client.Mirrors;
 import io.millrace.client.NewLink;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Quotas;
+import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,9 +26,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.awaitility.core.ConditionFactory;
@@ -41,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 @FullStage
 class MirrorCopyTest {
     private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(90));
+    private static VersionProxy proxy;
     private static KafkaBroker source;
     private static KafkaBroker mirror;
     private static MillraceClient sourceClient;
@@ -49,7 +54,14 @@ class MirrorCopyTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
-        source = KafkaBroker.start(directory.resolve("source"));
+        int proxied = FreePorts.take(1).get(0);
+        proxy = new VersionProxy(proxied);
+        source = KafkaBroker.start(
+                directory.resolve("source"),
+                "kafka.outside-port=" + proxied,
+                "kafka.outside-advertised-host=127.0.0.1",
+                "kafka.outside-advertised-port=" + proxy.port());
+        Files.writeString(directory.resolve("proxied.properties"), "bootstrap.servers=127.0.0.1:" + proxy.port());
         Files.writeString(directory.resolve("old.properties"), "bootstrap.servers=127.0.0.1:" + source.port());
         mirror = KafkaBroker.start(directory.resolve("mirror"), "mirror.sources=" + directory);
         sourceClient = Millrace.connect("127.0.0.1:" + source.grpcPort());
@@ -58,11 +70,12 @@ class MirrorCopyTest {
     }
 
     @AfterAll
-    static void stop() {
+    static void stop() throws IOException {
         producer.close();
         mirrorClient.close();
         sourceClient.close();
         mirror.close();
+        proxy.close();
         source.close();
     }
 
@@ -208,5 +221,83 @@ class MirrorCopyTest {
 
         SOON.untilAsserted(() -> assertThat(read("logs")).containsExactly("3d"));
         SOON.until(() -> metric("lost_offsets_total", "logs") == 2);
+    }
+
+    /** Redpanda 23.1 to 25.1 differ only in these two requests. They have no topic IDs. */
+    private static Map<ApiKeys, Integer> redpanda(int metadata, int listGroups) {
+        return Map.ofEntries(
+                Map.entry(ApiKeys.API_VERSIONS, 3),
+                Map.entry(ApiKeys.METADATA, metadata),
+                Map.entry(ApiKeys.FETCH, 11),
+                Map.entry(ApiKeys.LIST_OFFSETS, 4),
+                Map.entry(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 4),
+                Map.entry(ApiKeys.FIND_COORDINATOR, 3),
+                Map.entry(ApiKeys.OFFSET_FETCH, 7),
+                Map.entry(ApiKeys.LIST_GROUPS, listGroups),
+                Map.entry(ApiKeys.DESCRIBE_GROUPS, 5),
+                Map.entry(ApiKeys.DESCRIBE_CONFIGS, 4),
+                Map.entry(ApiKeys.DESCRIBE_ACLS, 2));
+    }
+
+    private static KafkaConsumer<String, String> consumer(KafkaBroker broker, String group) {
+        Map<String, Object> config = new HashMap<>(broker.clientConfig());
+        config.put("group.id", group);
+        return new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
+    }
+
+    @Test
+    void aTopicAndItsGroupMoveWithTheVersionsOfRedpanda23() {
+        proxy.offer(redpanda(7, 3));
+        sourceClient.admin().createTopic(NewTopic.of("moved", 1));
+        send("moved", "a", "b");
+        var offsets = Map.of(new TopicPartition("moved", 0), new OffsetAndMetadata(1));
+        try (var there = consumer(source, "moved")) {
+            there.commitSync(offsets);
+        }
+        mirrors().create(NewLink.of("moved", "proxied").topics("moved").groups("moved"));
+        awaitEnd("moved", 2);
+        send("moved", "c");
+        awaitEnd("moved", 3);
+
+        assertThat(mirrors().verify("moved", "moved")).isEqualTo(new Mirrors.Comparison(3, List.of()));
+        SOON.pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> {
+            var result = mirrors().promote("moved", List.of("moved"));
+            assertThat(result.promoted()).as("%s", result).hasSize(1);
+        });
+        try (var here = consumer(mirror, "moved")) {
+            assertThat(here.committed(offsets.keySet())).isEqualTo(offsets);
+        }
+    }
+
+    @Test
+    void aRecreatedTopicFailsWithTheVersionsOfRedpanda25() {
+        proxy.offer(redpanda(8, 4));
+        sourceClient.admin().createTopic(NewTopic.of("again", 1));
+        send("again", "old");
+        mirrors().create(NewLink.of("again", "proxied").topics("again"));
+        awaitEnd("again", 1);
+        pause("again");
+        sourceClient.admin().deleteTopic("again");
+        sourceClient.admin().createTopic(NewTopic.of("again", 1));
+        try (var writer = new KafkaProducer<>(source.clientConfig(), new StringSerializer(), new StringSerializer())) {
+            for (int i = 0; i < 2; i++) {
+                var unused = writer.send(new ProducerRecord<>("again", 0, "new", "value"));
+                writer.flush();
+            }
+        }
+        mirrors().resume("again");
+
+        SOON.untilAsserted(
+                () -> assertThat(mirrors().describe("again", "again").problem()).contains("diverged"));
+        assertThat(read("again")).containsExactly("0old");
+    }
+
+    @Test
+    void aSourceWhoseFetchIsTooOldGetsNoLink() {
+        proxy.offer(Map.of(ApiKeys.API_VERSIONS, 2, ApiKeys.METADATA, 7, ApiKeys.FETCH, 10));
+
+        assertThatThrownBy(
+                        () -> mirrors().create(NewLink.of("ancient", "proxied").topics("ancient")))
+                .hasMessageContaining("is too old");
     }
 }

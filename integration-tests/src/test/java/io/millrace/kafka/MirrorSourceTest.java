@@ -166,6 +166,7 @@ class MirrorSourceTest {
             Fetched fetched = ((Reply.Value<Fetched>) requireNonNull(found.get(ORDERS))).value();
             assertThat(BatchValidator.verify(fetched.batches(), 0).recordCount())
                     .isEqualTo(1);
+            assertThat(fetched.connection()).isEqualTo(1);
             assertThat(beyond.get(ORDERS)).isInstanceOf(Reply.OutOfRange.class);
         }
     }
@@ -226,6 +227,23 @@ class MirrorSourceTest {
                 "ssl.truststore.location",
                 directory.resolve("absent.pem").toString());
         assertFails(ErrorCode.INVALID_CONFIG, "absent.pem");
+    }
+
+    @Test
+    void anUnsupportedLoginIsNamedWithItsAlternatives() throws IOException {
+        String handler = "sasl.client.callback.handler.class";
+        write(login("PLAIN"), "sasl.mechanism", "AWS_MSK_IAM");
+        assertFails(ErrorCode.INVALID_CONFIG, "unsupported login (MSK IAM");
+        for (String mechanism : List.of("AWS_MSK_IAM", "OAUTHBEARER")) {
+            write(login("PLAIN"), "sasl.mechanism", mechanism, handler, "software.amazon.msk.auth.iam.Handler");
+            assertFails(ErrorCode.INVALID_CONFIG, "unsupported login (MSK IAM");
+        }
+        write(login("PLAIN"), "sasl.login.callback.handler.class", "org.example.Handler");
+        assertFails(ErrorCode.INVALID_CONFIG, "unsupported login (sasl.login.callback.handler.class");
+        write(login("PLAIN"), "sasl.jaas.config", "org.example.Module required;");
+        assertFails(ErrorCode.INVALID_CONFIG, "unsupported login (sasl.jaas.config");
+        write(login("PLAIN"), "sasl.mechanism", SECRET);
+        assertFails(ErrorCode.INVALID_CONFIG, "set sasl.mechanism to SCRAM-SHA-512");
     }
 
     @Test

@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "verify",
         header = "Compare mirrored topics with their source.",
-        description = "Fetches all copied records from the source again.",
+        description = "Fetches all copied records from the source again. Waits if the source throttles the link.",
         footer = {
             "",
             "Examples:",

@@ -16,10 +16,8 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
-import io.millrace.record.BatchReader;
 import io.millrace.record.BatchValidator;
 import io.millrace.record.BatchValidator.Timestamps;
-import io.millrace.record.Compression;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.Appended;
@@ -67,12 +65,6 @@ public record Appends(
      * uncompressed if it removes a message from it.
      */
     private static final int DEDUPLICATED_BYTES = 16 << 20;
-
-    /**
-     * The memory that a reader of a snappy batch may need. Each reader holds a whole block on the heap beside its
-     * records, and librdkafka writes a batch as one block.
-     */
-    private static final long SNAPPY_READER_BYTES = Runtime.getRuntime().maxMemory() / 8;
 
     /**
      * A batch as a front-end received it: not verified yet.
@@ -180,8 +172,8 @@ public record Appends(
     }
 
     /**
-     * Appends a batch that a link has copied, unchanged and at its own offset. Only its size and CRC are checked, because
-     * the source has accepted it. Does not block. The future fails as that of {@link Shard#append(NewBatch, long)}.
+     * Appends a batch that a link has copied, unchanged and at its own offset. The link has checked it with
+     * {@link ReadableRecords}. Does not block. The future fails as that of {@link Shard#append(NewBatch, long)}.
      *
      * @param expectedEnd the log end after the previous batch, so that no batch passes one that has failed
      * @param version of the partition's write mode
@@ -362,14 +354,7 @@ public record Appends(
         boolean hasIds = config.idWindowMillis() != 0;
         DecodeLimits allowed = hasIds ? limits.upTo(Math.max(DEDUPLICATED_BYTES, config.maxBatchBytes())) : limits;
         ByteBuffer batch = received.batch();
-        if (header.compression() == Compression.SNAPPY
-                && BatchReader.memoryBytes(batch, batch.position(), allowed) > SNAPPY_READER_BYTES) {
-            throw new InvalidBatchException(
-                    ErrorCode.BATCH_EXPANDS_TOO_FAR,
-                    "Decompressing a snappy block needs more than " + SNAPPY_READER_BYTES
-                            + " bytes (one eighth of the broker's heap)");
-        }
-        Timestamps timestamps = BatchValidator.verifyRecords(batch, header, allowed);
+        Timestamps timestamps = ReadableRecords.verify(batch, header, allowed);
         if (config.timestamps() == TopicConfig.Timestamps.LOG_APPEND_TIME) {
             batch = copy(batch);
             BatchHeader.writeLogAppendTime(batch, 0, wallClock.millis());

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import javax.security.auth.login.AppConfigurationEntry;
 import org.apache.kafka.clients.admin.AdminClientConfig;
@@ -34,6 +35,7 @@ import org.apache.kafka.common.utils.Utils;
  */
 final class ClientProperties {
     private static final int MAX_CAUSE_LENGTH = 400;
+    private static final Set<String> MECHANISMS = Set.of("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER");
 
     private final String name;
     private final LinkQuery link;
@@ -63,7 +65,7 @@ final class ClientProperties {
             throw invalid(AdminClientConfig.configNames().stream()
                     .filter(key -> String.valueOf(e.getMessage()).contains("configuration " + key))
                     .max(Comparator.comparingInt(String::length))
-                    .map(key -> "the value of " + key + " is invalid")
+                    .map(this::refusalOf)
                     .orElse("its properties are inconsistent, or a config provider failed"));
         }
         config.values().values().forEach(value -> {
@@ -92,8 +94,13 @@ final class ClientProperties {
     }
 
     private void checkLogin() {
-        if (config.getString(SaslConfigs.SASL_MECHANISM).equals(SaslConfigs.GSSAPI_MECHANISM)) {
-            throw invalid("set sasl.mechanism to PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Kerberos is not supported");
+        String mechanism = config.getString(SaslConfigs.SASL_MECHANISM);
+        if (mechanism.equals(SaslConfigs.GSSAPI_MECHANISM)) {
+            throw invalid(unsupportedLogin("sasl.mechanism is missing or GSSAPI, and Kerberos is not supported"));
+        }
+        if (!MECHANISMS.contains(mechanism)
+                && config.getClass(SaslConfigs.SASL_CLIENT_CALLBACK_HANDLER_CLASS) == null) {
+            throw invalid(unsupportedLogin("the value of sasl.mechanism is not supported"));
         }
         if (config.getPassword(SaslConfigs.SASL_JAAS_CONFIG) == null) {
             throw invalid("sasl.jaas.config is missing");
@@ -105,11 +112,39 @@ final class ClientProperties {
             // The parser's message quotes parts of the value.
             throw invalid("sasl.jaas.config must have the form MODULE required username=\"NAME\" password=\"SECRET\";");
         }
+        modules.forEach(this::requireClass);
         modules.forEach(module -> module.getOptions().forEach((key, value) -> {
             if (!key.equals("username")) {
                 secrets.add(String.valueOf(value));
             }
         }));
+    }
+
+    private void requireClass(AppConfigurationEntry module) {
+        try {
+            Class.forName(module.getLoginModuleName(), false, Utils.getContextOrKafkaClassLoader());
+        } catch (ClassNotFoundException e) {
+            throw invalid(unsupportedLogin("sasl.jaas.config names a login module that Millrace does not include"));
+        }
+    }
+
+    /** Returns why Kafka's client has refused a property. */
+    private String refusalOf(String key) {
+        if (!key.endsWith(".class")) {
+            return "the value of " + key + " is invalid";
+        }
+        String cause = key + " names a plug-in that Millrace does not include";
+        return key.startsWith("sasl.") ? unsupportedLogin(cause) : cause + ". Remove this unsupported property";
+    }
+
+    private String unsupportedLogin(String cause) {
+        boolean isIam = values.values().stream()
+                .map(String::valueOf)
+                .anyMatch(value -> value.contains("AWS_MSK_IAM") || value.contains("software.amazon.msk"));
+        return "unsupported login (" + (isIam ? "MSK IAM is not supported" : cause)
+                + "). Create a user with a password at the source, and set sasl.mechanism to SCRAM-SHA-512,"
+                + " SCRAM-SHA-256 or PLAIN, or use a TLS client certificate. Remove any sasl.*.class properties,"
+                + " and set bootstrap.servers to the listener for that login";
     }
 
     AdminClientConfig config() {
@@ -166,7 +201,7 @@ final class ClientProperties {
                     + " to read and describe the topics, and to describe their settings and the groups.");
         }
         if (failure instanceof UnsupportedVersionException) {
-            return unavailable("is too old" + cause + "A link needs Kafka 2.4 or later.");
+            return unavailable("is too old" + cause + "A link needs Kafka 2.4, Redpanda 23.1, or a later version.");
         }
         return unavailable("failed a request" + cause + "Check the state of its brokers.");
     }

@@ -32,6 +32,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartit
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -45,6 +46,8 @@ final class KafkaReader implements SourceReader {
 
     /** A request for metadata tries another address if it has failed in less than this time. */
     private static final long RETRY_MILLIS = 15_000;
+    /** Redpanda reports this cluster ID until it has chosen one. */
+    private static final String PROVISIONAL_ID = "redpanda.initializing";
 
     private final ClientProperties properties;
     private final SourceClient client;
@@ -79,8 +82,12 @@ final class KafkaReader implements SourceReader {
 
     private CompletableFuture<SourceCluster> fromAny(
             AbstractRequest.Builder<?> request, List<Node> nodes, int attempts, long begunMillis) {
-        return client.send(nodes.get(Math.floorMod(turn.get(), nodes.size())), request, TIMEOUT)
-                .thenApply(response -> cluster((MetadataResponseData) response.data()))
+        Node node = nodes.get(Math.floorMod(turn.get(), nodes.size()));
+        return client.send(node, request, TIMEOUT)
+                .thenApply(response -> {
+                    client.requireVersion(node, ApiKeys.FETCH, SourceRequests.OLDEST_FETCH);
+                    return cluster((MetadataResponseData) response.data());
+                })
                 .exceptionallyCompose(failure -> {
                     turn.incrementAndGet();
                     return attempts > 1 && SourceClient.nowMillis() - begunMillis < RETRY_MILLIS
@@ -101,8 +108,10 @@ final class KafkaReader implements SourceReader {
         if (data.errorCode() != 0) {
             throw properties.unavailable(Errors.forCode(data.errorCode()).exception());
         }
-        if (data.clusterId() == null || data.brokers().isEmpty()) {
-            throw properties.unavailable("is starting: its metadata has no brokers yet.");
+        if (data.clusterId() == null
+                || data.clusterId().equals(PROVISIONAL_ID)
+                || data.brokers().isEmpty()) {
+            throw properties.unavailable("is starting: its metadata has no cluster ID or no brokers yet.");
         }
         brokers.clear();
         data.brokers().forEach(one -> brokers.put(one.nodeId(), new Node(one.nodeId(), one.host(), one.port())));
@@ -188,10 +197,11 @@ final class KafkaReader implements SourceReader {
             int broker, List<FetchQuery> queries, int maxBytes, Duration wait) {
         Duration timeout = wait.plusMillis(properties.config().getInt(AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG));
         return send(broker, SourceRequests.fetch(queries, maxBytes, wait, properties.link()), timeout)
-                .thenApply(data -> fetched(queries, (FetchResponseData) data));
+                .thenApply(data -> fetched(queries, (FetchResponseData) data, client.connection(broker)));
     }
 
-    private Map<SourcePartition, Reply<Fetched>> fetched(List<FetchQuery> queries, FetchResponseData data) {
+    private Map<SourcePartition, Reply<Fetched>> fetched(
+            List<FetchQuery> queries, FetchResponseData data, long connection) {
         if (data.errorCode() != 0) {
             throw properties.unavailable(Errors.forCode(data.errorCode()).exception());
         }
@@ -205,12 +215,26 @@ final class KafkaReader implements SourceReader {
             topic.partitions()
                     .forEach(one -> replies.put(
                             new SourcePartition(name, one.partitionIndex()),
-                            reply(one.errorCode(), () -> fetched(one))));
+                            reply(
+                                    one.errorCode(),
+                                    () -> fetched(one, topic.topic().isEmpty() ? connection : Fetched.BY_NAME))));
+        }
+        if (data.throttleTimeMs() > 0
+                && queries.stream()
+                        .allMatch(query ->
+                                isWithheld(query, replies.get(query.target().partition())))) {
+            return Map.of(); // Kafka omits the partitions when it throttles, and other sources leave them empty.
         }
         return replies;
     }
 
-    private static Fetched fetched(FetchResponseData.PartitionData data) {
+    private static boolean isWithheld(FetchQuery query, @Nullable Reply<Fetched> reply) {
+        return reply instanceof Reply.Value<Fetched> found
+                && !found.value().batches().hasRemaining()
+                && query.offset() < found.value().bounds().lastStableOffset();
+    }
+
+    private static Fetched fetched(FetchResponseData.PartitionData data, long connection) {
         List<Aborted> aborted = data.abortedTransactions() == null
                 ? List.of()
                 : data.abortedTransactions().stream()
@@ -219,7 +243,8 @@ final class KafkaReader implements SourceReader {
         return new Fetched(
                 Objects.requireNonNullElseGet(KafkaRecords.bytes(data.records()), () -> ByteBuffer.allocate(0)),
                 aborted,
-                new Bounds(data.logStartOffset(), data.lastStableOffset(), data.highWatermark()));
+                new Bounds(data.logStartOffset(), data.lastStableOffset(), data.highWatermark()),
+                connection);
     }
 
     private <T> Reply<T> reply(short error, Supplier<T> value) {

@@ -14,12 +14,15 @@ import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.clients.ManualMetadataUpdater;
 import org.apache.kafka.clients.MetadataRecoveryStrategy;
 import org.apache.kafka.clients.NetworkClient;
+import org.apache.kafka.clients.NodeApiVersions;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.ChannelState;
 import org.apache.kafka.common.network.Selector;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.utils.Time;
@@ -34,10 +37,12 @@ final class SourceClient implements AutoCloseable {
     private static final int MAX_RESPONSE_BYTES = 100 << 20;
 
     private static final int MAX_IN_FLIGHT = 5;
+    private static final int MAX_THROTTLE_MILLIS = 60_000;
     private static final long CONNECT_POLL_MILLIS = 50;
 
     private final ClientProperties properties;
     private final Metrics metrics = new Metrics();
+    private final ApiVersions versions = new ApiVersions();
     private final Selector selector;
     private final NetworkClient client;
     private final List<Request> unsent = new ArrayList<>();
@@ -45,6 +50,10 @@ final class SourceClient implements AutoCloseable {
 
     /** How the last connection to each node ended. */
     private final Map<String, ChannelState.State> ends = new HashMap<>();
+    /** The number of connections that each node has had. */
+    private final Map<String, Long> connections = new HashMap<>();
+    /** Until when each node throttles the link. The client sends it nothing meanwhile, which is no timeout. */
+    private final Map<String, Long> throttledMillis = new HashMap<>();
 
     private record Request(
             Node node,
@@ -87,7 +96,7 @@ final class SourceClient implements AutoCloseable {
                 config.getLong(AdminClientConfig.SOCKET_CONNECTION_SETUP_TIMEOUT_MAX_MS_CONFIG),
                 Time.SYSTEM,
                 true,
-                new ApiVersions(),
+                versions,
                 context,
                 MetadataRecoveryStrategy.NONE,
                 BootstrapConfiguration.DISABLED,
@@ -115,14 +124,36 @@ final class SourceClient implements AutoCloseable {
             all.forEach(request -> fail(request, notKafka("sent an invalid response", request.node())));
             return;
         }
+        selector.connected().forEach(node -> connections.merge(node, 1L, Long::sum));
         selector.disconnected().forEach((node, state) -> ends.put(node, state.state()));
         // The callback of a failed request may add another one.
         for (Request request : List.copyOf(unsent)) {
             if (client.connectionFailed(request.node())) {
                 fail(request, disconnected(request.node()));
-            } else if (nowMillis() - request.createdMillis() > request.timeout().toMillis()) {
+            } else if (nowMillis() - sendableMillis(request) > request.timeout().toMillis()) {
                 fail(request, timedOut(request));
             }
+        }
+    }
+
+    private long sendableMillis(Request request) {
+        return Math.max(
+                request.createdMillis(),
+                throttledMillis.getOrDefault(request.node().idString(), 0L));
+    }
+
+    /** Returns the number of the present connection to a broker, from 1 on. */
+    long connection(int broker) {
+        return connections.getOrDefault(Integer.toString(broker), 0L);
+    }
+
+    /** Throws if a connected node supports only older versions of a request. */
+    void requireVersion(Node node, ApiKeys key, short oldest) {
+        NodeApiVersions known = versions.get(node.idString());
+        var range = known == null ? null : known.apiVersion(key);
+        if (range != null && range.maxVersion() < oldest) {
+            throw properties.unavailable(new UnsupportedVersionException(
+                    "It supports " + key.name + " only up to version " + range.maxVersion()));
         }
     }
 
@@ -153,6 +184,10 @@ final class SourceClient implements AutoCloseable {
 
     private void complete(Request request, ClientResponse response) {
         if (response.hasResponse()) {
+            int throttleMillis = Math.min(response.responseBody().throttleTimeMs(), MAX_THROTTLE_MILLIS);
+            if (throttleMillis > 0) {
+                throttledMillis.put(request.node().idString(), nowMillis() + throttleMillis);
+            }
             unanswered.remove(request);
             request.response().complete(response.responseBody());
         } else if (response.versionMismatch() != null) {

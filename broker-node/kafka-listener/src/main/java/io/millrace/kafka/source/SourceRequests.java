@@ -33,10 +33,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds the requests of a link, in the version that each broker supports. Pure. */
 final class SourceRequests {
-    /** That of Kafka 2.4. The metadata of older brokers may have outdated leader epochs. */
-    private static final short OLDEST_METADATA = 9;
+    /** The first version with leader epochs, and the newest one of Redpanda 23. */
+    private static final short OLDEST_METADATA = 7;
 
-    private static final short OLDEST_FETCH = 11;
+    static final short OLDEST_FETCH = 11;
+    private static final short FIRST_METADATA_WITH_TAGS = 9;
     private static final short FIRST_FETCH_WITH_TAGS = 12;
     private static final short LAST_FETCH_BY_NAME = 12;
 
@@ -59,7 +60,7 @@ final class SourceRequests {
                                         : topics.stream()
                                                 .map(name -> new MetadataRequestTopic().setName(name))
                                                 .toList());
-                if (link != null) {
+                if (link != null && version >= FIRST_METADATA_WITH_TAGS) {
                     LinkFields.add(data, link);
                 }
                 return new MetadataRequest(data, version);

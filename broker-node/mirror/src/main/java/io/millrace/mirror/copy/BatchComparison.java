@@ -49,6 +49,17 @@ final class BatchComparison {
         }
     }
 
+    /**
+     * Compares two batches at the offsets where both have a record, whatever their bounds.
+     *
+     * @throws InvalidBatchException if one cannot be decoded
+     */
+    static BatchComparison ofCommonRecords(Batch theirs, Batch ours) {
+        BatchComparison all = new BatchComparison(true);
+        all.to = Long.MAX_VALUE;
+        return Decompression.bounded(limits -> all.byRecord(theirs, ours, limits));
+    }
+
     private @Nullable Batch next(Iterator<Batch> batches) {
         while (batches.hasNext()) {
             Batch batch = batches.next();

@@ -1,5 +1,6 @@
 package io.millrace.mirror.copy;
 
+import io.millrace.broker.produce.ReadableRecords;
 import io.millrace.error.ErrorCode;
 import io.millrace.mirror.source.SourceReader.Aborted;
 import io.millrace.mirror.source.SourceReader.Fetched;
@@ -7,6 +8,7 @@ import io.millrace.record.BatchFilter;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchValidator;
 import io.millrace.record.InvalidBatchException;
+import io.millrace.replication.extent.Decompression;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -47,6 +49,44 @@ record CommittedBatches(
      */
     static CommittedBatches of(Fetched fetched, long offset, long logEnd, int maxBatchBytes) {
         return new Filter(fetched.aborted(), offset, logEnd, maxBatchBytes).run(detached(fetched.batches()));
+    }
+
+    /** Applies the rules for the records of produced batches. The first batch that breaks them becomes the defect. */
+    CommittedBatches validated() {
+        List<Batch> valid = new ArrayList<>(batches.size());
+        for (Batch batch : batches) {
+            try {
+                valid.add(validated(batch));
+            } catch (InvalidBatchException e) {
+                BatchHeader header = batch.header();
+                String reason = "failed: consumers here could not read the source's batch at offsets "
+                        + header.baseOffset() + "-" + header.lastOffset() + ". " + e.getMessage()
+                        + ". Once the source no longer has the batch, delete the topic here so that the link copies it"
+                        + " again. Otherwise move the topic with a consumer and a producer";
+                return new CommittedBatches(valid, hasHoles, new Defect(reason, true));
+            }
+        }
+        return new CommittedBatches(valid, hasHoles, defect);
+    }
+
+    /** Also corrects the maximum timestamp, which a search by time relies on. Some clients leave it out. */
+    private static Batch validated(Batch batch) {
+        BatchHeader header = batch.header();
+        long maxTimestamp = Decompression.streamed(
+                        batch.bytes(), limits -> ReadableRecords.verify(batch.bytes(), header, limits))
+                .max();
+        if (header.recordCount() == 0 || header.isLogAppendTime() || maxTimestamp == header.maxTimestamp()) {
+            return batch;
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(header.sizeInBytes())
+                .put(batch.bytes().duplicate())
+                .flip();
+        BatchHeader.writeMaxTimestamp(bytes, 0, maxTimestamp);
+        return new Batch(BatchHeader.read(bytes, 0), bytes);
+    }
+
+    long sizeInBytes() {
+        return batches.stream().mapToLong(batch -> batch.header().sizeInBytes()).sum();
     }
 
     /**

@@ -164,10 +164,11 @@ final class LinkCopy implements AutoCloseable {
                 byBroker.computeIfAbsent(broker, any -> new ArrayList<>()).add(copy);
             }
         }
-        boolean hasRoom = heldBytes < HALF_BYTES;
+        // A check of the history needs no room, and releases the batches that wait for it.
+        Set<Need> kinds = heldBytes < HALF_BYTES ? Set.of(Need.BATCHES, Need.HISTORY) : Set.of(Need.HISTORY);
         byBroker.forEach((broker, led) -> {
-            if (!busyBrokers.contains(broker) && !check(source, broker, led) && hasRoom) {
-                fetch(source, broker, nextTurn(led), Math.min(MAX_RESPONSE_BYTES, HALF_BYTES / byBroker.size()));
+            if (!busyBrokers.contains(broker) && !check(source, broker, led)) {
+                fetch(source, broker, nextTurn(led), kinds, Math.min(MAX_RESPONSE_BYTES, HALF_BYTES / byBroker.size()));
             }
         });
     }
@@ -185,7 +186,7 @@ final class LinkCopy implements AutoCloseable {
 
     /** Sends a request that must precede a fetch. False: none is needed. */
     private boolean check(SourceReader source, int broker, List<PartitionCopy> led) {
-        List<Part> epochs = parts(led, Need.EPOCH_END);
+        List<Part> epochs = parts(led, Set.of(Need.EPOCH_END));
         if (!epochs.isEmpty()) {
             List<EpochQuery> queries = epochs.stream()
                     .map(part -> new EpochQuery(
@@ -198,7 +199,7 @@ final class LinkCopy implements AutoCloseable {
                     (part, end) -> part.copy().onEpochEnd(part.request(), end));
             return true;
         }
-        List<Part> bounds = parts(led, Need.BOUNDS);
+        List<Part> bounds = parts(led, Set.of(Need.BOUNDS));
         if (!bounds.isEmpty()) {
             var targets = bounds.stream().map(part -> part.request().target()).toList();
             await(
@@ -210,28 +211,36 @@ final class LinkCopy implements AutoCloseable {
         return !bounds.isEmpty();
     }
 
-    private void fetch(SourceReader source, int broker, List<PartitionCopy> led, int shareBytes) {
-        List<Part> parts = parts(led, Need.BATCHES);
+    private void fetch(SourceReader source, int broker, List<PartitionCopy> led, Set<Need> kinds, int shareBytes) {
+        List<Part> parts = parts(led, kinds);
         if (parts.isEmpty()) {
             return;
         }
         int maxBytes = throttle.readBytes(shareBytes);
         List<FetchQuery> queries = parts.stream()
-                .map(part ->
-                        new FetchQuery(part.request().target(), part.request().offset(), maxBytes))
+                .map(part -> new FetchQuery(
+                        part.request().target(),
+                        part.request().offset(),
+                        Math.min(maxBytes, part.request().maxBytes())))
                 .toList();
         Duration wait = parts.size() < led.size() ? SHORT_WAIT : WAIT;
+        boolean[] isEmptySoFar = {true};
         await(broker, parts, source.fetch(broker, queries, maxBytes, wait), (part, fetched) -> {
-            if (part.copy().onFetched(part.request(), fetched) && copies.remove(part.copy())) {
+            boolean isServed = part.request().kind() == Need.HISTORY
+                    ? part.copy().onHistory(part.request(), fetched, isEmptySoFar[0])
+                    : part.copy().onFetched(part.request(), fetched);
+            isEmptySoFar[0] &= !fetched.batches().hasRemaining();
+            if (isServed && copies.remove(part.copy())) {
                 copies.add(part.copy());
             }
         });
     }
 
-    private static List<Part> parts(List<PartitionCopy> led, Need need) {
+    private static List<Part> parts(List<PartitionCopy> led, Set<Need> kinds) {
         List<Part> parts = new ArrayList<>();
         for (PartitionCopy copy : led) {
-            Request request = copy.request(need);
+            Need need = copy.need();
+            Request request = need != null && kinds.contains(need) ? copy.request(need) : null;
             if (request != null) {
                 parts.add(new Part(copy, request));
             }

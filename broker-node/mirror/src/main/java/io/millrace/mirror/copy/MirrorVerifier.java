@@ -3,6 +3,8 @@ package io.millrace.mirror.copy;
 import com.google.common.collect.AbstractIterator;
 import io.millrace.broker.metadata.image.CleanupConfig;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
 import io.millrace.mirror.copy.CommittedBatches.Batch;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceReader;
@@ -23,12 +25,15 @@ import org.jspecify.annotations.Nullable;
 /** Fetches the records of a mirrored partition again, and compares them with the stored ones. */
 public final class MirrorVerifier {
     private static final long STEP_NANOS = TimeUnit.SECONDS.toNanos(2);
+    /** How much longer a step waits for a source that throttles the link. */
+    private static final long THROTTLE_NANOS = TimeUnit.SECONDS.toNanos(8);
 
     private MirrorVerifier() {}
 
     /**
      * Compares for a few seconds, on the partition's leader. The copy ends at the log end, or at the promotion offset.
-     * Offsets below either log start are skipped. Faults: those of the source, and of a read.
+     * Offsets below either log start are skipped. A step that the source throttles may end where it began.
+     * Faults: those of the source, and of a read.
      */
     public static VerifyMirrorResponse step(Place place, MirrorSource source, long from, LongSupplier nanos) {
         MirrorStatus status = place.shard().mirrors().status(place.id());
@@ -41,11 +46,16 @@ public final class MirrorVerifier {
                 Objects.requireNonNull(place.topic().mirror()), place.id().number());
         long first = Math.max(from, place.status().logStart());
         long next = first;
+        boolean isThrottled = false;
         try (SourceReader reader = source.reader()) {
             SourceLog log = new SourceLog(reader, origin);
             long deadlineNanos = nanos.getAsLong() + STEP_NANOS;
             while (next < end && nanos.getAsLong() - deadlineNanos < 0) {
-                SourceLog.Range range = log.read(next);
+                SourceLog.Range range = log.read(next, () -> nanos.getAsLong() - deadlineNanos >= THROTTLE_NANOS);
+                if (range == null) {
+                    isThrottled = true;
+                    break;
+                }
                 if (range.batches().isEmpty() && range.from() >= range.bounds().logEnd() && range.from() < end) {
                     comparison.add(range.from(), end - 1, BatchComparison.ONLY_HERE);
                     next = end;
@@ -58,8 +68,13 @@ public final class MirrorVerifier {
                             next);
                 }
             }
+        } catch (FaultException e) {
+            // The step keeps its progress. If the source still fails, the next one reports that.
+            if (next == first || e.fault().code() != ErrorCode.SOURCE_UNAVAILABLE) {
+                throw e;
+            }
         }
-        if (next == first && next < end) {
+        if (next == first && next < end && !isThrottled) {
             throw origin.unavailable("The source returned no records at offset " + next + ". Try again.");
         }
         long logStart = place.status().logStart(); // a trim may have overtaken the comparison

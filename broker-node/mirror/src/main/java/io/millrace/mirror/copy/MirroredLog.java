@@ -3,6 +3,7 @@ package io.millrace.mirror.copy;
 import io.millrace.mirror.copy.CommittedBatches.Batch;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** The local partition into which a link copies. Methods throw a {@code FaultException}, or fail their future with one. */
 interface MirroredLog {
@@ -10,6 +11,13 @@ interface MirroredLog {
     record State(long logStart, long logEnd, int lastEpoch) {}
 
     State state();
+
+    /** Returns the last offset of the last stored batch; -1: there is none. */
+    long lastStoredOffset();
+
+    /** Returns the batch that covers an offset; null: it is deleted or damaged. Does not wait for the object store. */
+    @Nullable
+    Batch batchAt(long offset);
 
     /** Throws if the disks or the namespace are full. */
     void requireSpace();

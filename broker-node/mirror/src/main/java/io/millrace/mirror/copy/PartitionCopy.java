@@ -9,6 +9,7 @@ import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourceReader.Fetched;
 import io.millrace.mirror.source.SourceReader.Target;
 import io.millrace.mirror.source.SourceTopic.Leader;
+import io.millrace.replication.extent.BlockPendingException;
 import io.millrace.replication.state.mirror.MirrorProgress;
 import io.millrace.time.Time;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The log end is the only checkpoint: after a failed write the copy waits for the writes in flight, and starts again
  * there. It fetches only in a leader epoch in which it has checked that the source's log continues the local one.
+ * Epochs do not show that a log was replaced, so a response may also be held until a {@link HistoryCheck} has passed.
  */
 final class PartitionCopy {
     private static final long MIN_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -35,11 +37,16 @@ final class PartitionCopy {
     enum Need {
         EPOCH_END,
         BOUNDS,
-        BATCHES
+        BATCHES,
+        /** Batches that are copied already, for a {@link HistoryCheck}. */
+        HISTORY
     }
 
     /** What the partition needs from a broker of the source. The response counts only for the same instance. */
-    record Request(Target target, long offset, int lastEpoch) {}
+    record Request(Need kind, Target target, long offset, int maxBytes, long logEnd, int lastEpoch) {}
+
+    /** The response to a request for new batches, with the time of its arrival. */
+    private record Response(Request request, CommittedBatches read, Bounds bounds, long bytes, long millis) {}
 
     /** A divergence that a deposed leader would report as well. */
     private record Suspicion(String reason, int epoch, long sinceNanos) {}
@@ -50,11 +57,14 @@ final class PartitionCopy {
     private final Time time;
     private final PartitionWrites writes;
     private final CopyProgress progress;
+    private final HistoryTrust trust = new HistoryTrust();
 
     private boolean isStarted;
     private Need need = Need.EPOCH_END;
     private @Nullable Leader leader;
     private @Nullable Request inFlight;
+    private @Nullable Response held;
+    private @Nullable HistoryCheck check;
     private long sourceStart;
 
     /** Where the next fetch begins if the source's log starts above the local end. */
@@ -108,6 +118,9 @@ final class PartitionCopy {
         if (!isStarted && writes.isIdle() && isDue()) {
             start();
         }
+        if (held != null && check == null && writes.isIdle()) {
+            beginCheck(held);
+        }
         if (isStarted && failure.isEmpty()) {
             writes.trimTo(sourceStart);
         }
@@ -133,6 +146,7 @@ final class PartitionCopy {
         isStarted = false;
         leader = null;
         inFlight = null;
+        dropHeld();
         writes.discard();
     }
 
@@ -168,6 +182,7 @@ final class PartitionCopy {
         mismatch = null;
         resumeAt = 0;
         leader = found;
+        trust.reset(time.nanos());
         need = writes.lastEpoch() < 0 || found.epoch() < 0 ? afterCheck() : Need.EPOCH_END;
     }
 
@@ -185,7 +200,7 @@ final class PartitionCopy {
     synchronized @Nullable Need need() {
         boolean hasRoom = need == Need.BATCHES
                 ? writes.queuedBytes() == 0 && writes.heldBytes() < MAX_HELD_BYTES
-                : writes.isIdle();
+                : writes.isIdle() && (need != Need.HISTORY || check != null);
         return broker() >= 0 && inFlight == null && hasRoom ? need : null;
     }
 
@@ -194,7 +209,9 @@ final class PartitionCopy {
         if (leader == null || need() != kind) {
             return null;
         }
-        inFlight = new Request(origin.target(leader), Math.max(resumeAt, writes.end()), writes.lastEpoch());
+        long offset = check == null ? Math.max(resumeAt, writes.end()) : check.offset();
+        int maxBytes = check == null ? Integer.MAX_VALUE : check.maxBytes();
+        inFlight = new Request(kind, origin.target(leader), offset, maxBytes, writes.end(), writes.lastEpoch());
         return inFlight;
     }
 
@@ -216,7 +233,9 @@ final class PartitionCopy {
     }
 
     synchronized void onOutOfRange(Request request) {
-        if (end(request)) {
+        if (request.kind() == Need.HISTORY) {
+            onRefused(request, "The source no longer has offset " + request.offset() + ".");
+        } else if (end(request)) {
             need = Need.BOUNDS;
         }
     }
@@ -256,14 +275,96 @@ final class PartitionCopy {
         }
     }
 
-    /** Returns whether the response had batches. */
-    synchronized boolean onFetched(Request request, Fetched fetched) {
-        if (!end(request)) {
+    /** Returns whether batches were accepted. They are decompressed without the lock. */
+    boolean onFetched(Request request, Fetched fetched) {
+        long millis = time.millis();
+        CommittedBatches read = CommittedBatches.of(fetched, request.offset(), request.logEnd(), maxBatchBytes)
+                .validated();
+        return onResponse(
+                new Response(request, read, fetched.bounds(), read.sizeInBytes(), millis), fetched.connection());
+    }
+
+    private synchronized boolean onResponse(Response response, long connection) {
+        if (!end(response.request())) {
             return false;
         }
+        long start = response.bounds().logStart();
+        if (!trust.needsCheck(connection, response.bytes() > 0 || start > sourceStart, time.nanos())) {
+            return accept(response);
+        }
+        if (start >= writes.end()) {
+            return pass(response);
+        }
+        held = response;
+        need = Need.HISTORY;
+        return false;
+    }
+
+    private void beginCheck(Response response) {
+        try {
+            check = HistoryCheck.begin(log, response.bounds().logStart());
+            if (check == null) {
+                pass(response);
+            }
+        } catch (FaultException e) {
+            onUnreadable(e);
+        }
+    }
+
+    /**
+     * Takes the response for a {@link HistoryCheck}, and returns whether batches were accepted.
+     *
+     * @param hadRoom whether the source would have returned a batch of any size
+     */
+    synchronized boolean onHistory(Request request, Fetched fetched, boolean hadRoom) {
+        if (!end(request) || held == null || check == null) {
+            return false;
+        }
+        try {
+            return switch (check.compare(fetched)) {
+                case PASSED -> pass(held);
+                case UNDECIDED -> false;
+                // Compaction may have removed the source's last batches. Its next batch causes another check.
+                case UNANSWERED -> hadRoom && held.bytes() == 0 && accept(held);
+                case DIFFERENT -> {
+                    failure = "diverged: the source has other records below offset " + writes.end()
+                            + " than were copied. Its topic was deleted and created again, or its data was rolled back";
+                    dropHeld();
+                    yield false;
+                }
+            };
+        } catch (FaultException e) {
+            onUnreadable(e);
+            return false;
+        }
+    }
+
+    /** A block that is still being loaded from the object store is read again in the next step. */
+    private void onUnreadable(FaultException e) {
+        BlockPendingException pending = BlockPendingException.of(e);
+        if (pending == null || pending.isOutage()) {
+            retryLater("Cannot compare the copied records with the source. "
+                    + e.fault().message());
+        }
+    }
+
+    private void dropHeld() {
+        held = null;
+        check = null;
+    }
+
+    private boolean pass(Response response) {
+        trust.passed();
+        return accept(response);
+    }
+
+    private boolean accept(Response response) {
+        dropHeld();
+        need = Need.BATCHES;
+        Request request = response.request();
+        CommittedBatches read = response.read();
+        Bounds bounds = response.bounds();
         long end = writes.end();
-        Bounds bounds = fetched.bounds();
-        CommittedBatches read = CommittedBatches.of(fetched, request.offset(), end, maxBatchBytes);
         read.batches().forEach(writes::add);
         if (writes.end() == end && request.offset() > end && bounds.logEnd() == request.offset()) {
             // The source is empty. Its next batch has at least its present epoch.
@@ -278,7 +379,7 @@ final class PartitionCopy {
         if (read.hasHoles()) {
             progress.passedHole(writes.end(), log.tombstoneMillis(), time.millis());
         }
-        progress.seen(bounds.logEnd(), time.millis());
+        progress.seen(bounds.logEnd(), response.millis());
         progress.fetched(request.offset(), writes.end() > end, bounds.lastStableOffset());
         sourceStart = Math.max(sourceStart, bounds.logStart());
         CommittedBatches.Defect defect = read.defect();
@@ -312,6 +413,7 @@ final class PartitionCopy {
             problemNanos = now;
         }
         problem = reason;
+        dropHeld();
         leader = null;
         retryNanos = now + Math.min(MAX_BACKOFF_NANOS, MIN_BACKOFF_NANOS + (now - problemNanos) / 2);
     }
@@ -326,7 +428,7 @@ final class PartitionCopy {
     }
 
     synchronized long heldBytes() {
-        return writes.heldBytes();
+        return writes.heldBytes() + (held == null ? 0 : held.bytes());
     }
 
     synchronized int sentBatches() {

@@ -6,14 +6,19 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.produce.Appends;
 import io.millrace.broker.quota.Tenant;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.mirror.copy.CommittedBatches.Batch;
+import io.millrace.record.BatchHeader;
+import io.millrace.replication.Isolation;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A mirrored partition in a shard that this broker leads. Thread safe.
@@ -28,6 +33,28 @@ record ShardPartition(Place place, long version, Appends appends, Tenant tenant)
     public State state() {
         PartitionStatus status = place.status();
         return new State(status.logStart(), status.logEnd(), status.leaderEpoch());
+    }
+
+    @Override
+    public long lastStoredOffset() {
+        return place.shard().batches().lastStoredOffset(place.id());
+    }
+
+    @Override
+    public @Nullable Batch batchAt(long offset) {
+        try {
+            ByteBuffer bytes = place.shard()
+                    .read(place.id(), offset, 1, Isolation.STORED)
+                    .batches()
+                    .slice();
+            BatchHeader header = bytes.hasRemaining() ? BatchHeader.read(bytes, 0) : null;
+            return header == null || header.baseOffset() > offset ? null : new Batch(header, bytes);
+        } catch (FaultException e) {
+            if (e.fault().code() == ErrorCode.OFFSET_OUT_OF_RANGE || e.fault().code() == ErrorCode.CORRUPT) {
+                return null;
+            }
+            throw e;
+        }
     }
 
     @Override

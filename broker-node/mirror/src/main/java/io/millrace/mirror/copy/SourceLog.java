@@ -15,12 +15,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads one partition of a source again, within one leader epoch. Calls block. Faults: SOURCE_UNAVAILABLE, also after a
  * change of the leader.
  */
 final class SourceLog {
+    /** Kafka returns nothing if a response would exceed the quota, so fetches begin with this size and then grow. */
+    private static final int MIN_BYTES = 32 << 10;
+
     private static final int MAX_BYTES = 1 << 20;
     private static final Duration WAIT = Duration.ofMillis(500);
 
@@ -28,6 +33,8 @@ final class SourceLog {
     private final PartitionOrigin origin;
     private final Leader leader;
     private final Target target;
+    private int fetchBytes = MIN_BYTES;
+    private boolean hasResponded;
 
     /**
      * All that the source has of some offsets.
@@ -58,9 +65,30 @@ final class SourceLog {
         }
     }
 
-    Range read(long offset) {
-        Reply<Fetched> reply = reply(
-                reader.fetch(leader.broker(), List.of(new FetchQuery(target, offset, MAX_BYTES)), MAX_BYTES, WAIT));
+    /** Reads from an offset on, and waits while the source throttles the link. Null: the time ran out meanwhile. */
+    @Nullable
+    Range read(long offset, BooleanSupplier isTimeUp) {
+        do {
+            var request = reader.fetch(
+                    leader.broker(), List.of(new FetchQuery(target, offset, fetchBytes)), fetchBytes, WAIT);
+            // The reader holds a request back for the throttle time of the previous response.
+            while (hasResponded && !request.isDone() && !Thread.currentThread().isInterrupted()) {
+                if (isTimeUp.getAsBoolean()) {
+                    return null;
+                }
+                reader.poll(WAIT);
+            }
+            Reply<Fetched> reply = reader.await(request).get(origin.partition());
+            hasResponded = true;
+            fetchBytes = reply == null ? MIN_BYTES : Math.min(MAX_BYTES, 4 * fetchBytes);
+            if (reply != null) {
+                return range(offset, reply);
+            }
+        } while (!isTimeUp.getAsBoolean());
+        return null;
+    }
+
+    private Range range(long offset, Reply<Fetched> reply) {
         if (reply instanceof Reply.OutOfRange<Fetched>) {
             Bounds bounds = value(reply(reader.bounds(leader.broker(), List.of(target))));
             long from = Math.max(offset, bounds.logStart());
@@ -80,7 +108,9 @@ final class SourceLog {
 
     private <T> Reply<T> reply(CompletableFuture<Map<SourcePartition, Reply<T>>> request) {
         return reader.await(request)
-                .getOrDefault(origin.partition(), new Reply.Refused<>("The source is throttling the link. Try again."));
+                .getOrDefault(
+                        origin.partition(),
+                        new Reply.Refused<>("The source's response lacks the partition. Try again."));
     }
 
     private <T> T value(Reply<T> reply) {

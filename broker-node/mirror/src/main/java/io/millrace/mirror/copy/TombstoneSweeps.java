@@ -99,7 +99,10 @@ final class TombstoneSweeps {
                 pending.advance(remainder, from);
                 return;
             }
-            SourceLog.Range range = source.read(from);
+            SourceLog.Range range = source.read(from, () -> nanos.getAsLong() - deadlineNanos >= 0);
+            if (range == null) {
+                return;
+            }
             long to = Math.min(range.to(), end);
             if (to > range.from()) {
                 // The source may have removed a record because its key has a newer one, which must be here first.

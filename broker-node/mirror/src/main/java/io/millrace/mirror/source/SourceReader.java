@@ -77,8 +77,17 @@ public interface SourceReader extends AutoCloseable {
     /**
      * @param batches as they are stored; the last one may be incomplete
      * @param aborted the aborted transactions that overlap the batches
+     * @param connection distinguishes the reader's connections to the broker, if the fetch named the topic by its ID.
+     *     Responses with the same number are from the same log
      */
-    record Fetched(ByteBuffer batches, List<Aborted> aborted, MirrorSource.Bounds bounds) {}
+    record Fetched(ByteBuffer batches, List<Aborted> aborted, MirrorSource.Bounds bounds, long connection) {
+        /** Replaces the connection if the response may be from any topic that has had the name. */
+        public static final long BY_NAME = 0;
+
+        public Fetched(ByteBuffer batches, List<Aborted> aborted, MirrorSource.Bounds bounds) {
+            this(batches, aborted, bounds, BY_NAME);
+        }
+    }
 
     record Aborted(long producerId, long firstOffset) {}
 }

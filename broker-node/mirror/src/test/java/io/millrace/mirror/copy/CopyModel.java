@@ -1,5 +1,6 @@
 package io.millrace.mirror.copy;
 
+import io.millrace.mirror.source.SourceReader.Fetched;
 import io.millrace.replication.state.mirror.MirrorProgress;
 import java.time.Duration;
 import java.util.Collections;
@@ -55,6 +56,9 @@ final class CopyModel {
     private CopyModel(long seed) {
         random = new Random(new SplittableRandom(seed).nextLong());
         rig = new CopyRig(random, PARTITIONS);
+        // The comparison of batches would hide a faulty check of the epochs.
+        rig.logs.forEach(log -> log.isComparable = seed % 2 != 0);
+        rig.source.connection = seed % 4 == 1 ? Fetched.BY_NAME : 1;
     }
 
     /** Returns the first violation of a run; empty: there is none. */

@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.mirror.source.MirrorSource.Bounds;
 import io.millrace.mirror.source.SourceReader.Fetched;
+import io.millrace.record.BatchBuilder;
+import io.millrace.record.BatchHeader;
+import io.millrace.record.Compression;
 import io.millrace.replication.state.mirror.MirrorProgress;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -166,6 +170,32 @@ class PartitionCopyTest {
 
         assertThat(run().failure()).startsWith("failed: ").contains("offset 1", "limits.max-batch-bytes");
         assertThat(log.end).isEqualTo(1);
+    }
+
+    @Test
+    void aBatchThatReadersWouldRefuseFailsThePartitionAfterThoseBeforeIt() {
+        source.produce(1);
+        BatchBuilder builder = new BatchBuilder(100);
+        builder.append(1, null, new byte[9]);
+        ByteBuffer malformed = builder.build(Compression.NONE).slice().put(BatchHeader.SIZE, (byte) 100);
+        BatchHeader.writeMaxTimestamp(malformed, 0, 1);
+        source.add(TestBatches.at(1, 0, malformed));
+        other.produce(1);
+
+        assertThat(run().failure()).startsWith("failed: ").contains("offsets 1-1", "delete the topic here");
+        assertThat(rig.logs).allMatch(one -> one.end == 1);
+    }
+
+    @Test
+    void aMissingMaximumTimestampIsSetAndIsNoDivergence() {
+        ByteBuffer bytes = TestBatches.plain(0, 0, "a").bytes();
+        BatchHeader.writeMaxTimestamp(bytes, 0, -1);
+        source.add(TestBatches.at(0, 0, bytes));
+        run();
+        rig.changeLeader();
+
+        assertThat(run().failure()).isEmpty();
+        assertThat(log.batches).containsExactly(TestBatches.plain(0, 0, "a"));
     }
 
     @Test

@@ -12,6 +12,7 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** A local partition whose writes complete later, in their order. Some fail, before or after they were stored. */
 final class SimulatedLog implements MirroredLog {
@@ -27,6 +28,9 @@ final class SimulatedLog implements MirroredLog {
     int lastEpoch = -1;
     int failurePercent;
     boolean isFull;
+    /** False: no batch is left for a comparison with the source, as after a compaction. */
+    boolean isComparable = true;
+
     long tombstoneMillis = Long.MAX_VALUE;
 
     SimulatedLog(Random random) {
@@ -36,6 +40,20 @@ final class SimulatedLog implements MirroredLog {
     @Override
     public State state() {
         return new State(start, end, lastEpoch);
+    }
+
+    @Override
+    public long lastStoredOffset() {
+        return isComparable ? end - 1 : -1;
+    }
+
+    @Override
+    public @Nullable Batch batchAt(long offset) {
+        return batches.stream()
+                .filter(one -> offset >= Math.max(start, one.header().baseOffset())
+                        && offset <= one.header().lastOffset())
+                .findAny()
+                .orElse(null);
     }
 
     @Override

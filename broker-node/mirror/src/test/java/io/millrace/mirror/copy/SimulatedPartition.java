@@ -71,7 +71,7 @@ final class SimulatedPartition {
         return Stream.generate(() -> "value " + written++).limit(count).toArray(String[]::new);
     }
 
-    private Batch add(Batch batch) {
+    Batch add(Batch batch) {
         batches.add(batch);
         end = batch.header().lastOffset() + 1;
         return batch;
@@ -127,7 +127,7 @@ final class SimulatedPartition {
         return true;
     }
 
-    private boolean truncate(long cut) {
+    boolean truncate(long cut) {
         if (cut < start
                 || !open.isEmpty()
                 || ended.stream().anyMatch(one -> one.first() < cut && cut <= one.marker())) {
@@ -191,6 +191,10 @@ final class SimulatedPartition {
                 batches.set(i - 1, Batch.gap(first.baseOffset(), second.lastOffset(), epochOfBoth));
             }
         }
+    }
+
+    void removeBatch(long baseOffset) {
+        batches.removeIf(batch -> batch.header().baseOffset() == baseOffset);
     }
 
     boolean isCompacted(long offset) {

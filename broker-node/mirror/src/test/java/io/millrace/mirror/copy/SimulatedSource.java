@@ -39,6 +39,10 @@ final class SimulatedSource implements SourceReader {
 
     int maxResponseBytes = 400;
     int largestFetch;
+    long fetchedBytes;
+    long connection = 1;
+    /** The number of further fetches whose responses omit all partitions. */
+    int throttledFetches;
 
     SimulatedSource(Random random, int count) {
         this.random = random;
@@ -77,13 +81,21 @@ final class SimulatedSource implements SourceReader {
     @Override
     public CompletableFuture<Map<SourcePartition, Reply<Fetched>>> fetch(
             int broker, List<FetchQuery> queries, int maxBytes, Duration wait) {
+        if (throttledFetches > 0) {
+            throttledFetches--;
+            return request(broker, Map::of);
+        }
         int limit = Math.min(maxBytes, 1 + random.nextInt(maxResponseBytes));
         int[] used = {0};
         largestFetch = Math.max(largestFetch, queries.size());
         return each(broker, queries, FetchQuery::target, query -> {
-            Reply<Fetched> reply = of(query.target()).fetch(query.offset(), Math.max(0, limit - used[0]), used[0] == 0);
+            Reply<Fetched> reply = of(query.target())
+                    .fetch(query.offset(), Math.min(query.maxBytes(), Math.max(0, limit - used[0])), used[0] == 0);
             if (reply instanceof Reply.Value<Fetched> found) {
-                used[0] += found.value().batches().remaining();
+                Fetched one = found.value();
+                used[0] += one.batches().remaining();
+                fetchedBytes += one.batches().remaining();
+                return new Reply.Value<>(new Fetched(one.batches(), one.aborted(), one.bounds(), connection));
             }
             return reply;
         });

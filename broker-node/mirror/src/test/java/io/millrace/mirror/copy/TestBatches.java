@@ -48,7 +48,7 @@ final class TestBatches {
         return builder.build(Compression.NONE);
     }
 
-    private static Batch at(long offset, int epoch, ByteBuffer built) {
+    static Batch at(long offset, int epoch, ByteBuffer built) {
         ByteBuffer bytes = ByteBuffer.allocate(built.remaining()).put(built).flip();
         BatchHeader.writeOffsetAndEpoch(bytes, 0, offset, epoch);
         return new Batch(BatchHeader.read(bytes, 0), bytes);
