@@ -22,6 +22,7 @@ public record QueueDescription(QueueSummary queue, List<Partition> partitions, L
      * @param dead the number of dead-lettered messages, including expired ones
      * @param expired the total number of messages that have expired
      * @param surplus the total number of messages that exceeded the queue's length or size limit
+     * @param waitReason why the queue waits for the object store; empty if it does not
      */
     public record Partition(
             int partition,
@@ -32,5 +33,20 @@ public record QueueDescription(QueueSummary queue, List<Partition> partitions, L
             long dead,
             long expired,
             long surplus,
-            long logEnd) {}
+            long logEnd,
+            String waitReason) {
+        /** Creates the state of a partition that does not wait for the object store. */
+        public Partition(
+                int partition,
+                String problem,
+                long pending,
+                long returned,
+                long acked,
+                long dead,
+                long expired,
+                long surplus,
+                long logEnd) {
+            this(partition, problem, pending, returned, acked, dead, expired, surplus, logEnd, "");
+        }
+    }
 }

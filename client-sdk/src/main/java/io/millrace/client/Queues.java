@@ -133,7 +133,8 @@ public final class Queues {
                 wire.getDead(),
                 wire.getExpired(),
                 wire.getSurplus(),
-                wire.getLogEnd());
+                wire.getLogEnd(),
+                wire.getWaitReason());
     }
 
     /** Queries the partition leaders for the delivery status of each partition, to diagnose a stalled queue. */

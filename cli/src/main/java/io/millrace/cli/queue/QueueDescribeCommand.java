@@ -44,7 +44,7 @@ final class QueueDescribeCommand extends ListingCommand {
                     Figures.count(one.expired()),
                     Figures.count(one.surplus()),
                     Figures.count(one.acked()),
-                    one.problem());
+                    one.problem().isEmpty() ? one.waitReason() : one.problem());
         }
         print(table);
         if (!queue.parked().isEmpty()) {

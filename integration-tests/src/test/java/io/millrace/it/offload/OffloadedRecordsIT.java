@@ -212,6 +212,7 @@ final class OffloadedRecordsIT {
                 assertThat(failed.getError().getCode()).isEqualTo(ErrorCode.SHARD_UNAVAILABLE);
                 assertThat(failed.getError().getMessage()).contains("object store");
                 assertThat(run(4, "verify", "--topic", "jobs")).contains("inconclusive");
+                eventually("the cause").until(() -> waitReason("jobs").contains("object store"));
                 assertThat(delivered).isEmpty();
             } finally {
                 Files.move(elsewhere, store);
@@ -290,12 +291,17 @@ final class OffloadedRecordsIT {
                     .untilAsserted(() -> assertThat(
                                     run(4, "queue", "browse", "waiting", "--ready", "--from", "0:1", "--timeout", "1s"))
                             .contains(name(late)));
+            eventually("the description")
+                    .untilAsserted(() ->
+                            assertThat(run(0, "queue", "describe", "waiting")).contains(name(late)));
+            assertThat(client.queues().explain("waiting").get(0).kind()).isEqualTo("store_unreadable");
             assertThat(delivered).containsExactly(topic.key(0));
 
             Files.move(copy, late);
             eventually("the message of the late pack").until(() -> delivered.size() == 2);
             run(0, "topic", "trim", "waiting", "--before", "offset:3", "--yes");
             eventually("the message after the lost pack").until(() -> delivered.size() == 3);
+            eventually("no cause").until(() -> waitReason("waiting").isEmpty());
         }
         assertThat(delivered).containsExactly(topic.key(0), topic.key(1), topic.key(3));
         assertThat(client.queues().dead("waiting", 10)).isEmpty();
@@ -393,5 +399,9 @@ final class OffloadedRecordsIT {
         CliTool.Run run = cli.run(command);
         assertThat(run.exitCode()).as("%s", run).isEqualTo(exitCode);
         return run.out() + run.err();
+    }
+
+    private static String waitReason(String queue) {
+        return client.queues().describe(queue).partitions().get(0).waitReason();
     }
 }

@@ -198,7 +198,7 @@ final class FeedRequests {
     }
 
     private void writePurge(long to, long before) {
-        writer.writeAlone(new QueueChange.Purge(to, keepsDelayed()), result -> {
+        writer.writeAlone(new QueueChange.Purge(to, keepsDelayed(), queue.writesRuns()), result -> {
             QueueResult.Purged purged = (QueueResult.Purged) result;
             if (purged.more()) {
                 writePurge(to, before + purged.records());

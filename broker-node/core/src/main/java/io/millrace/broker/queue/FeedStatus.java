@@ -10,7 +10,13 @@ import java.util.concurrent.TimeUnit;
 
 /** Explains to operators why a feed delivers nothing. Used on the queues' thread. */
 record FeedStatus(
-        PartitionFeed feed, LiveQueue queue, Place place, KnownRecords known, LogScan scan, boolean isRewinding) {
+        PartitionFeed feed,
+        LiveQueue queue,
+        Place place,
+        KnownRecords known,
+        LogScan scan,
+        boolean isRewinding,
+        String outage) {
     /**
      * @param due when the next record is due; {@link Leases#NEVER}: none is known
      * @param delayed the number of delayed records in memory
@@ -29,6 +35,9 @@ record FeedStatus(
     }
 
     private String detail(QueueReason reason, long now) {
+        if (reason == QueueReason.STORE_UNREADABLE) {
+            return "Cause: " + outage + (outage.endsWith(".") ? "" : ".");
+        }
         Leases leases = known.leases();
         if (reason == QueueReason.WORKERS_BUSY && queue.isStrict() && leases.hasUnclaimed()) {
             return "To keep the order, a lone consumer also waits for the messages of disconnected workers. "
@@ -39,6 +48,9 @@ record FeedStatus(
 
     private QueueReason reason(long now, long due) {
         Backlog backlog = known.backlog();
+        if (!outage.isEmpty()) {
+            return QueueReason.STORE_UNREADABLE;
+        }
         if (!feed.isLoaded()) {
             return QueueReason.BEGINNING;
         }

@@ -2,6 +2,7 @@ package io.millrace.broker.queue;
 
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.CoordinatorThread.Timer;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -148,6 +149,11 @@ final class LiveQueue {
     /** Whether a purge leaves the messages that workers have alone. */
     boolean keepsLeasedInPurge() {
         return isStrict && StrictQueues.keepLeasedInPurge(partitions.image());
+    }
+
+    /** Whether all replicas can store a wide range of settled offsets in one row. */
+    boolean writesRuns() {
+        return partitions.image().formats() >= Formats.FOURTH;
     }
 
     /** Returns the time by which leases expire. */
@@ -434,7 +440,9 @@ final class LiveQueue {
         if (settings().paused()) {
             return standing.but(QueueReason.QUEUE_PAUSED);
         }
-        return hasWorkers() ? standing : standing.but(QueueReason.NO_WORKERS);
+        return hasWorkers() || standing.reason() == QueueReason.STORE_UNREADABLE
+                ? standing
+                : standing.but(QueueReason.NO_WORKERS);
     }
 
     /** Replaces the feed of a partition. The next one sees the writes that the current task has started. */

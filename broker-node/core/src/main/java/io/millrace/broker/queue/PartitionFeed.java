@@ -12,6 +12,7 @@ import io.millrace.broker.queue.source.RowCounts;
 import io.millrace.broker.queue.source.RowWatch;
 import io.millrace.broker.queue.source.ShardTime;
 import io.millrace.broker.queue.source.StrictQueues;
+import io.millrace.broker.queue.source.UnreadHoles;
 import io.millrace.broker.queue.source.Watchdog;
 import io.millrace.broker.queue.state.Backlog;
 import io.millrace.broker.queue.worker.QueueReason;
@@ -124,7 +125,8 @@ public final class PartitionFeed {
             turn();
         });
         this.requests = new FeedRequests(queue, this, log, new RowCounts(place, queue.id()), rows, known, scan, writes);
-        this.limiting = new QueueLimitEnforcer(queue, place, rows, known, scan, writes::retire);
+        this.limiting = new QueueLimitEnforcer(
+                queue, place, rows, known, scan, new UnreadHoles(place, log, this::turn), writes::retire);
         this.rewinding = new RewindReader(queue, log, source, thread, this::waitAgain);
     }
 
@@ -501,7 +503,7 @@ public final class PartitionFeed {
     /** Returns why nothing is delivered, as far as this partition knows. */
     QueueReason.Standing explain() {
         long now = thread.nanos();
-        return new FeedStatus(this, queue, place, known, scan, rewinding.isOn())
+        return new FeedStatus(this, queue, place, known, scan, rewinding.isOn(), log.outage())
                 .explain(now, Leases.sooner(backlog.nextDueNanos(), nextLaterNanos(now)), later.size());
     }
 
@@ -526,6 +528,7 @@ public final class PartitionFeed {
                 && leases.isEmpty()
                 && !isLeasing()
                 && writes.isIdle()
+                && log.outage().isEmpty() // Operators can see the cause until it has ended.
                 && !appendLease.isOpen(scan.cursor());
     }
 

@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.queue.source.RowCounts;
 import io.millrace.broker.queue.source.RowWatch;
 import io.millrace.broker.queue.source.StrictQueues;
+import io.millrace.broker.queue.source.UnreadHoles;
 import io.millrace.broker.queue.state.Backlog;
 import io.millrace.broker.queue.state.Job;
 import io.millrace.replication.PartitionStatus;
@@ -34,6 +35,7 @@ final class QueueLimitEnforcer {
     private final KnownRecords known;
     private final Backlog backlog;
     private final LogScan scan;
+    private final UnreadHoles holes;
     private final BiConsumer<Cause, List<Job>> retiring;
     private final boolean isStrict;
     private final boolean hasPriorities;
@@ -51,6 +53,7 @@ final class QueueLimitEnforcer {
             RowWatch rows,
             KnownRecords known,
             LogScan scan,
+            UnreadHoles holes,
             BiConsumer<Cause, List<Job>> retiring) {
         this.queue = queue;
         this.place = place;
@@ -58,6 +61,7 @@ final class QueueLimitEnforcer {
         this.known = known;
         this.backlog = known.backlog();
         this.scan = scan;
+        this.holes = holes;
         this.retiring = retiring;
         this.isStrict = StrictQueues.areOn(place.topic());
         this.hasPriorities = StrictQueues.hasPriorities(place.topic());
@@ -169,6 +173,9 @@ final class QueueLimitEnforcer {
             }
         }
         long surplus = backlog.untouched() + unread - limits.length(status.records(), status.bytes());
+        if (surplus > 0 && unread > 0) {
+            surplus -= Math.min(unread, holes.atMost(scan.cursor(), status));
+        }
         // Unread records may be less urgent than the urgent ones in memory.
         retire(Cause.TOO_MANY, backlog.shorten(surplus, unread == 0 || isReadAhead));
     }

@@ -328,7 +328,13 @@ final class QueueWriter {
         public QueueChange change() {
             List<Delayed> rows =
                     Stream.concat(draft.delayed.stream(), urgent.stream()).toList();
-            return new QueueChange.Lease(to, again, draft.holes, rows, new FirstLeases(from, first));
+            return new QueueChange.Lease(
+                    to,
+                    again,
+                    draft.holes,
+                    rows,
+                    new FirstLeases(from, first),
+                    !draft.holes.isEmpty() && queue.writesRuns());
         }
 
         @Override

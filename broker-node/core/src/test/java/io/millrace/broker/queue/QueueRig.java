@@ -35,6 +35,7 @@ import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchBuilder;
+import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
 import io.millrace.record.RecordHeader;
 import io.millrace.record.ReservedHeaders;
@@ -44,8 +45,11 @@ import io.millrace.replication.local.LocalReplicatedLog;
 import io.millrace.replication.local.LocalReplicatedLog.Hook;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.EntryResult;
+import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
+import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.millrace.storage.ShardLog;
@@ -54,6 +58,7 @@ import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.storage.log.LogConfig;
 import io.millrace.storage.log.ShardLogs;
 import io.millrace.time.Time;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -243,6 +248,20 @@ final class QueueRig implements AutoCloseable {
         }
         join(shard.append(
                 new PartitionId(TOPIC, 0), builder.build(Compression.NONE), nanos() + TimeUnit.SECONDS.toNanos(60)));
+    }
+
+    /** Makes the empty first partition a mirror, and copies a record to each offset. */
+    void copy(int valueBytes, long... offsets) {
+        write(new SetWriteMode(TOPIC, new TreeMap<>(Map.of(0, 1_000)), WriteMode.MIRROR, 1, false));
+        for (long offset : offsets) {
+            BatchBuilder builder = new BatchBuilder(100);
+            builder.append(1_000, null, new byte[valueBytes], List.of());
+            ByteBuffer batch = builder.build(Compression.NONE);
+            BatchHeader.writeOffsetAndEpoch(batch, batch.position(), offset, 0);
+            join(shard.append(
+                    new NewBatch(new PartitionId(TOPIC, 0), batch, NewBatch.ANY_END).mirrored(1),
+                    nanos() + TimeUnit.SECONDS.toNanos(60)));
+        }
     }
 
     /** Gives up what waits in a partition. */

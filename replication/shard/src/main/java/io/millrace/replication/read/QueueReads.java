@@ -5,6 +5,7 @@ import io.millrace.replication.apply.LeaseTimes;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.queue.Due;
 import io.millrace.replication.state.queue.FirstLeases;
+import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.replication.state.queue.ParkedKey;
 import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueRecord;
@@ -14,10 +15,10 @@ import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -77,6 +78,21 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
             return true;
         });
         return times;
+    }
+
+    /** Returns how many offsets below {@code end} have no record, from the beginning of an offset's extent on. */
+    public long countHoles(PartitionId partition, long offset, long end) {
+        long[] holes = {end - offset};
+        Boolean unused = source.read(partition, (rows, handle) -> {
+            ExtentRows.scan(rows, handle, offset, extent -> {
+                if (extent.baseOffset() < end) {
+                    holes[0] += Math.max(0, offset - extent.baseOffset()) - extent.records();
+                }
+                return extent.lastOffset() + 1 < end;
+            });
+            return true;
+        });
+        return Math.max(0, holes[0]);
     }
 
     /** Returns the mark of a queue; null: the queue has no state on the partition. */
@@ -158,25 +174,16 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
         return first == null ? from : first;
     }
 
-    /** Returns which offsets in [from, to) are settled or have a row of their own; bit 0 is {@code from}. */
-    public BitSet settled(PartitionId partition, UUID queue, long from, long to) {
-        BitSet settled = new BitSet();
-        Boolean unused = source.read(partition, (rows, handle) -> {
+    /** Returns which offsets in [from, to) are settled or have a row of their own. The range must not be empty. */
+    public OffsetRuns settled(PartitionId partition, UUID queue, long from, long to) {
+        return Objects.requireNonNull(source.read(partition, (rows, handle) -> {
             QueueMark mark = QueueRows.mark(rows, handle, queue);
-            if (mark != null && mark.low() > from) {
-                settled.set(0, (int) (Math.min(mark.low(), to) - from)); // their bits may be deleted
+            long low = mark == null ? from : Math.max(from, mark.low());
+            OffsetRuns settled = QueueRows.settled(rows, handle, queue, low, to);
+            if (low > from) {
+                settled.add(from, Math.min(low, to)); // their bits may be deleted
             }
-            long base = from / QueueRows.CHUNK * QueueRows.CHUNK;
-            for (; base < to; base += QueueRows.CHUNK) {
-                BitSet chunk = QueueRows.settled(rows, handle, queue, base);
-                for (int bit = chunk.nextSetBit(0); bit >= 0; bit = chunk.nextSetBit(bit + 1)) {
-                    if (base + bit >= from && base + bit < to) {
-                        settled.set((int) (base + bit - from));
-                    }
-                }
-            }
-            return true;
-        });
-        return settled;
+            return settled;
+        }));
     }
 }

@@ -240,7 +240,7 @@ class FormatsTest {
     private static final EntryHeader PURGE_KEEPING_DELAYED = new EntryHeader(
             HEADER.timeMicros(),
             List.of(),
-            List.of(new ShardCommand.OnQueue(Histories.partition(3), MEMBER, new QueueChange.Purge(10, true))));
+            List.of(new ShardCommand.OnQueue(Histories.partition(3), MEMBER, new QueueChange.Purge(10, true, false))));
 
     private static final long HIGH = 0x0102_0304_0506_0708L;
     private static final long LOW = 0x090a_0b0c_0d0e_0f10L;

@@ -17,6 +17,7 @@ import io.millrace.replication.state.Position;
 import io.millrace.replication.state.PositionMove;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.replication.state.queue.PendingAcks;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
@@ -29,7 +30,6 @@ import io.millrace.replication.state.transaction.TransactionCommand.PutPendingCo
 import io.millrace.replication.state.transaction.TransactionCommand.TransactionChanged;
 import io.millrace.replication.write.SteppedShard;
 import java.nio.ByteBuffer;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -82,9 +82,10 @@ final class NativeModel {
 
     /** Returns the smaller number of inputs that the workers and the group have copied. */
     long checkAtRest(List<Long> ofWorkers, List<Long> ofGroup, long position) {
-        BitSet bits = input.shard.queues().settled(INPUT, QUEUE, 0, INPUTS);
-        input.shard.queues().atHand(INPUT, QUEUE).forEach(row -> bits.clear((int) row.offset()));
-        List<Long> acked = bits.stream().asLongStream().boxed().toList();
+        OffsetRuns settled = input.shard.queues().settled(INPUT, QUEUE, 0, INPUTS);
+        input.shard.queues().atHand(INPUT, QUEUE).forEach(row -> settled.remove(row.offset(), row.offset() + 1));
+        List<Long> acked =
+                LongStream.range(0, INPUTS).filter(settled::contains).boxed().toList();
         TransactionModel.require(
                 ofWorkers.stream().sorted().toList().equals(acked), "ACKS: " + acked + " became " + ofWorkers);
         TransactionModel.require(

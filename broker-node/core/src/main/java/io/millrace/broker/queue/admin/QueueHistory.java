@@ -2,6 +2,7 @@ package io.millrace.broker.queue.admin;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.fetch.Fetches.StartPoint;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.replication.PartitionStatus;
@@ -84,11 +85,12 @@ public record QueueHistory(QueueAdmin admin) {
         boolean keepsDelayed =
                 StrictQueues.isIndexed(known.topic(), known.queue().settings())
                         && StrictQueues.keepLeasedInPurge(admin.partitions().image());
+        boolean writesRuns = admin.partitions().image().formats() >= Formats.FOURTH;
         long purged = 0;
         for (int number : QueueAdmin.numbers(known, partition)) {
             Shard shard = admin.replica(known, number);
             PartitionId id = new PartitionId(known.topic().id(), number);
-            QueueChange.Purge purge = new QueueChange.Purge(offset(shard, id, before), keepsDelayed);
+            QueueChange.Purge purge = new QueueChange.Purge(offset(shard, id, before), keepsDelayed, writesRuns);
             if (dryRun) {
                 purged += waiting(shard, id, known.queue().id(), purge);
                 continue;

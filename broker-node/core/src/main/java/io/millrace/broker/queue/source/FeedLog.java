@@ -13,8 +13,10 @@ import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueResult;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -35,6 +37,9 @@ public final class FeedLog {
     private final CoordinatorThread thread;
     private final RecordLoader loader;
     private final Consumer<String> lost;
+    /** Why reads wait for the object store, by read. */
+    private final Map<Object, String> outages = new ConcurrentHashMap<>();
+
     private volatile boolean isClosed;
 
     /** @param lost called with the reason when the feed's state of the queue may be wrong */
@@ -114,7 +119,9 @@ public final class FeedLog {
      * The read outlasts an outage of the object store, so that the feed keeps its leases.
      */
     public <T> void load(Function<ReadMemory, T> what, Consumer<T> then) {
-        thread.whenComplete(loader.loadWhile(() -> !isClosed, place.resource(), what), (loaded, failure) -> {
+        var read = loader.loadWhile(() -> !isClosed, cause -> outages.put(what, cause), place.resource(), what);
+        thread.whenComplete(read, (loaded, failure) -> {
+            outages.remove(what);
             if (failure != null) {
                 lost.accept(String.valueOf(failure.getMessage()));
                 return;
@@ -125,6 +132,11 @@ public final class FeedLog {
                 }
             }
         });
+    }
+
+    /** Returns why a read is waiting for the object store; empty: none is. */
+    public String outage() {
+        return outages.values().stream().findAny().orElse("");
     }
 
     /** Reads rows on another thread, and calls {@code then} on the queues' thread. */

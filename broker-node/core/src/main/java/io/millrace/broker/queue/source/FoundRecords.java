@@ -1,8 +1,8 @@
 package io.millrace.broker.queue.source;
 
 import io.millrace.record.LogRecord;
+import io.millrace.replication.state.queue.OffsetRuns;
 import io.millrace.replication.state.queue.QueueChange.Range;
-import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param terms the conditions of each record
  * @param holes offsets of [from, next) without a record
  * @param unreadable offsets whose bytes are damaged beyond repair
- * @param settled offsets that are settled or have a row of their own; bit 0 is {@code from}
+ * @param settled offsets that are settled or have a row of their own
  * @param version the {@link RecordSource#version} before the read
  */
 public record FoundRecords(
@@ -27,7 +27,7 @@ public record FoundRecords(
         List<MessageTerms> terms,
         List<Range> holes,
         List<Long> unreadable,
-        BitSet settled,
+        OffsetRuns settled,
         long version) {
     /** Receives the records of a read. */
     public interface Visitor {
@@ -52,7 +52,7 @@ public record FoundRecords(
     }
 
     private void visit(Visitor visitor, long offset, MessageTerms its, @Nullable LogRecord record) {
-        if (!settled.get((int) (offset - from))) {
+        if (!settled.contains(offset)) {
             visitor.visit(offset, its, record);
         }
     }

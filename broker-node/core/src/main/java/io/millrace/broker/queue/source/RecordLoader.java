@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -36,10 +37,19 @@ public record RecordLoader(Admission admission, Executor readers) {
         return start(resource, read, pending -> !pending.isOutage());
     }
 
-    /** As {@link #load}, but an outage of the object store delays the read for as long as {@code isWanted} holds. */
+    /**
+     * As {@link #load}, but an outage of the object store delays the read for as long as {@code isWanted} holds.
+     *
+     * @param onOutage called with the cause after each attempt that met one, on the reader's thread
+     */
     public <T> CompletableFuture<Loaded<T>> loadWhile(
-            BooleanSupplier isWanted, String resource, Function<ReadMemory, T> read) {
-        return start(resource, read, pending -> isWanted.getAsBoolean());
+            BooleanSupplier isWanted, Consumer<String> onOutage, String resource, Function<ReadMemory, T> read) {
+        return start(resource, read, pending -> {
+            if (pending.isOutage()) {
+                onOutage.accept(String.valueOf(pending.getMessage()));
+            }
+            return isWanted.getAsBoolean();
+        });
     }
 
     /** @param waits whether the read is repeated for a block that it lacked */

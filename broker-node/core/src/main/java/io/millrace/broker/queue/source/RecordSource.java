@@ -5,7 +5,7 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.state.Partition;
-import java.util.BitSet;
+import io.millrace.replication.state.queue.OffsetRuns;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +49,7 @@ public record RecordSource(Place place, UUID queue) {
         // There may be many settled records: a purge settles all that waited.
         long from = place.shard().queues().firstUnsettled(place.id(), queue, after);
         FoundRecords read = read(from, settings, memory);
-        BitSet settled = read.next() == from
+        OffsetRuns settled = read.next() == from
                 ? read.settled()
                 : place.shard().queues().settled(place.id(), queue, from, read.next());
         return new FoundRecords(
@@ -77,7 +77,7 @@ public record RecordSource(Place place, UUID queue) {
                 terms(read.records, settings),
                 read.holes,
                 read.unreadable,
-                new BitSet(),
+                new OffsetRuns(),
                 version);
     }
 

@@ -5,6 +5,8 @@ public enum QueueReason {
     LED_ELSEWHERE("Another broker leads the partition, or it has no leader."),
     MIRRORED("The queue is a copy from another cluster, and delivers nothing until its topic is promoted."),
     QUEUE_PAUSED("The queue is paused. Run 'millrace queue resume' to resume it."),
+    STORE_UNREADABLE(
+            "The queue waits for messages that cannot be read from the object store, and continues when they can."),
     NO_WORKERS("The queue has no consumers: no worker is connected to the broker that leads the partition."),
     BEGINNING("The partition's new leader is loading the queue."),
     ALL_DONE("All messages have been processed."),

@@ -37,10 +37,13 @@ final class RecordLoaderTest {
 
     @Test
     void theReadOfAFeedOutlastsAnOutageUntilTheFeedEnds() {
+        CompletableFuture<String> cause = new CompletableFuture<>();
         AtomicBoolean isOpen = new AtomicBoolean(true);
-        CompletableFuture<Loaded<String>> result = loader.loadWhile(isOpen::get, "p", memory -> read("refused"));
+        CompletableFuture<Loaded<String>> result =
+                loader.loadWhile(isOpen::get, cause::complete, "p", memory -> read("refused"));
         assertThat(result).isNotDone();
 
+        assertThat(cause).isCompletedWithValue("refused");
         isOpen.set(false);
 
         assertThat(result).failsWithin(PATIENCE).withThrowableThat().withMessageContaining("refused");

@@ -166,6 +166,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         if (Callers.current().may(Operation.READ, Resource.queue(request.getQueue()))) {
             new ParkedKeys(admin()).of(known).forEach(key -> response.addParked(QueueWire.parked(key)));
         }
+        new StoreWaits(queues, remote, deadlines).addTo(response, known, request);
         return remote.describe(request, response.build());
     }
 

@@ -2,11 +2,13 @@ package io.millrace.replication.state.expiry;
 
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Retention;
+import io.millrace.replication.state.queue.QueueChange.Range;
 import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.row.PositionRow;
 import io.millrace.storage.Rows;
+import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.BitSet;
 import java.util.List;
@@ -53,13 +55,20 @@ public final class ExpiredRecordFilter {
                 .min()
                 .orElse(Long.MAX_VALUE);
         end = Math.min(end, Expiry.expiredUpTo(rows, partition, limits, nowMillis));
-        for (long from = Math.max(offset, partition.logStart()); from < end; from += SPAN) {
+        long first = firstStored(rows, partition, Math.max(offset, partition.logStart()));
+        for (long from = first; from < end; from = firstStored(rows, partition, from + SPAN)) {
             ExpiredRecordFilter stretch = of(rows, partition.handle(), queues, from, Math.min(end, from + SPAN));
             if (stretch.isWorthIt(rows, partition.handle())) {
                 return stretch;
             }
         }
         return null;
+    }
+
+    /** Skips the offsets that no extent has. */
+    private static long firstStored(Rows rows, Partition partition, long offset) {
+        ExtentRow extent = ExtentRows.locate(rows, partition.handle(), offset);
+        return extent == null ? Long.MAX_VALUE : Math.max(offset, extent.baseOffset());
     }
 
     private static ExpiredRecordFilter of(Rows rows, int partition, List<UUID> queues, long from, long to) {
@@ -78,18 +87,12 @@ public final class ExpiredRecordFilter {
 
     /** Adds the records that are neither settled nor have a row. */
     private void addPending(Rows rows, int partition, UUID queue, long low) {
-        long next = low;
-        while (next < to) {
-            long base = next - next % QueueRows.CHUNK;
-            BitSet settled = QueueRows.settled(rows, partition, queue, base);
-            int end = (int) Math.min(QueueRows.CHUNK, to - base);
-            int bit = settled.nextClearBit((int) (next - base));
-            while (bit < end) {
-                add(base + bit);
-                bit = settled.nextClearBit(bit + 1);
-            }
-            next = base + QueueRows.CHUNK;
+        long next = Math.min(low, to);
+        for (Range settled : QueueRows.settled(rows, partition, queue, next, to).list()) {
+            needed.set((int) (next - from), (int) (settled.from() - from));
+            next = settled.to();
         }
+        needed.set((int) (next - from), (int) (to - from));
     }
 
     private boolean add(long offset) {

@@ -79,7 +79,7 @@ public final class OffsetRuns {
     }
 
     /** Returns the runs in ascending order; no two are adjacent. */
-    List<Range> list() {
+    public List<Range> list() {
         List<Range> all = new ArrayList<>(runs.size());
         runs.forEach((from, to) -> all.add(new Range(from, to)));
         return all;

@@ -103,23 +103,23 @@ final class OpenQueue {
     boolean ackFirst(long from, long to) {
         boolean areFirst = from >= mark.low() && to <= mark.horizon() && bits.areClear(from, to);
         if (areFirst) {
-            count(QueueCounts.ofAcked(bits.setAll(from, to)));
+            count(QueueCounts.ofAcked(bits.setAll(from, to, false)));
         }
         return areFirst;
     }
 
     /** Marks offsets that contain no record as settled. */
-    void skip(QueueChange.Range hole) {
-        var unused = bits.setAll(Math.max(hole.from(), mark.low()), Math.min(hole.to(), logEnd));
+    void skip(QueueChange.Range hole, boolean writesRuns) {
+        var unused = bits.setAll(Math.max(hole.from(), mark.low()), Math.min(hole.to(), logEnd), writesRuns);
     }
 
     /**
      * Settles all records from the horizon up to an offset; none of them was delivered. Returns how many records it
      * settled.
      */
-    long skipAhead(long to) {
+    long skipAhead(long to, boolean writesRuns) {
         long end = Math.min(to, logEnd);
-        long skipped = bits.setAll(mark.horizon(), end);
+        long skipped = bits.setAll(mark.horizon(), end, writesRuns);
         raiseHorizon(end);
         return skipped;
     }

@@ -80,8 +80,15 @@ public sealed interface QueueChange {
      * @param delayed records that were never delivered and must not be delivered before they are due: each gets a row
      * @param first records that are delivered for the first time, and the previous horizon. This changes no row:
      *     replicas keep it in memory for the next leader
+     * @param writesRuns a wide hole takes one row, instead of one for each 1,024 offsets; needs formats 4
      */
-    record Lease(long horizon, List<Long> again, List<Range> holes, List<Delayed> delayed, FirstLeases first)
+    record Lease(
+            long horizon,
+            List<Long> again,
+            List<Range> holes,
+            List<Delayed> delayed,
+            FirstLeases first,
+            boolean writesRuns)
             implements QueueChange {
         /** Changes nothing; its answer confirms that this broker leads. */
         public static final Lease NOTHING = new Lease(0, List.of(), List.of(), List.of());
@@ -90,6 +97,10 @@ public sealed interface QueueChange {
             again = List.copyOf(again);
             holes = List.copyOf(holes);
             delayed = List.copyOf(delayed);
+        }
+
+        public Lease(long horizon, List<Long> again, List<Range> holes, List<Delayed> delayed, FirstLeases first) {
+            this(horizon, again, holes, delayed, first, false);
         }
 
         /** Creates a lease without the records that are delivered for the first time. */
@@ -198,10 +209,11 @@ public sealed interface QueueChange {
      * are not retried. Answers {@link QueueResult.Purged}.
      *
      * @param keepsDelayed delayed records stay if they have a row, and are not due yet; needs formats 3
+     * @param writesRuns as in a {@link Lease}; needs formats 4
      */
-    record Purge(long to, boolean keepsDelayed) implements QueueChange {
+    record Purge(long to, boolean keepsDelayed, boolean writesRuns) implements QueueChange {
         public Purge(long to) {
-            this(to, false);
+            this(to, false, false);
         }
 
         /** Whether a record with a row is discarded at a shard time. */

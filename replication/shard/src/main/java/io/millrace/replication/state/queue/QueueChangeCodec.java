@@ -53,8 +53,10 @@ public final class QueueChangeCodec {
                     .forEach(one ->
                             wire.addRecordsBuilder().setOffset(one.offset()).setRow(QueueRows.toMessage(one)));
         } else if (change instanceof QueueChange.Lease lease) {
-            LeaseRecords.Builder records =
-                    LeaseRecords.newBuilder().setHorizon(lease.horizon()).addAllAgain(lease.again());
+            LeaseRecords.Builder records = LeaseRecords.newBuilder()
+                    .setHorizon(lease.horizon())
+                    .addAllAgain(lease.again())
+                    .setWritesRuns(lease.writesRuns());
             lease.holes()
                     .forEach(hole -> records.addHoles(
                             OffsetRange.newBuilder().setFrom(hole.from()).setTo(hole.to())));
@@ -90,7 +92,10 @@ public final class QueueChangeCodec {
             redo.records().forEach(one -> records.addRecords(delayed(one)));
             out.setRedo(records);
         } else if (change instanceof QueueChange.Purge purge) {
-            out.setPurge(PurgeQueue.newBuilder().setTo(purge.to()).setKeepsDelayed(purge.keepsDelayed()));
+            out.setPurge(PurgeQueue.newBuilder()
+                    .setTo(purge.to())
+                    .setKeepsDelayed(purge.keepsDelayed())
+                    .setWritesRuns(purge.writesRuns()));
         } else if (change instanceof QueueChange.Forget forget) {
             out.setForget(ForgetRecords.newBuilder().addAllOffsets(forget.offsets()));
         } else if (change instanceof QueueChange.Park park) {
@@ -209,7 +214,8 @@ public final class QueueChangeCodec {
                         in.getLease().getDelayedList().stream()
                                 .map(QueueChangeCodec::delayed)
                                 .toList(),
-                        in.getLease().hasFirst() ? first(in.getLease().getFirst()) : FirstLeases.UNKNOWN);
+                        in.getLease().hasFirst() ? first(in.getLease().getFirst()) : FirstLeases.UNKNOWN,
+                        in.getLease().getWritesRuns());
             case REST -> new QueueChange.Rest();
             case SETTLE -> settle(in.getSettle());
             case REDRIVE ->
@@ -225,7 +231,10 @@ public final class QueueChangeCodec {
                                 .map(QueueChangeCodec::delayed)
                                 .toList());
             case PURGE ->
-                new QueueChange.Purge(in.getPurge().getTo(), in.getPurge().getKeepsDelayed());
+                new QueueChange.Purge(
+                        in.getPurge().getTo(),
+                        in.getPurge().getKeepsDelayed(),
+                        in.getPurge().getWritesRuns());
             case FORGET -> new QueueChange.Forget(in.getForget().getOffsetsList());
             case PARK -> park(in.getPark());
             case POSTPONE ->

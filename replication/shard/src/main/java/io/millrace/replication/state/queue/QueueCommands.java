@@ -124,7 +124,7 @@ public final class QueueCommands {
     private static QueueResult lease(QueueChange.Lease lease, OpenQueue open) {
         long formerHorizon = open.mark().horizon();
         open.raiseHorizon(lease.horizon());
-        lease.holes().forEach(open::skip);
+        lease.holes().forEach(hole -> open.skip(hole, lease.writesRuns()));
         for (Delayed one : lease.delayed()) {
             QueueRecord record = open.find(one.offset());
             if (one.offset() < open.logEnd() && !record.hasRow() && record.state() != State.ACKED) {

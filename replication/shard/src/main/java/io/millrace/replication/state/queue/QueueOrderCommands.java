@@ -12,7 +12,7 @@ final class QueueOrderCommands {
     /** Maximum number of rows that one purge command deletes. */
     static final int MAX_ROWS = 5_000;
 
-    /** Maximum number of offsets that one purge command passes: it writes a row of bits for each 1,024 offsets. */
+    /** Maximum number of offsets that a purge without runs passes: it writes a row of bits for each 1,024 offsets. */
     static final long MAX_OFFSETS = 4L << 20;
 
     private QueueOrderCommands() {}
@@ -116,8 +116,8 @@ final class QueueOrderCommands {
             return record.offset() < to && waiting.size() < MAX_ROWS;
         });
         waiting.forEach(record -> open.move(record, QueueRecord.acked(record.offset(), record.attempt())));
-        long end = Math.min(to, open.mark().horizon() + MAX_OFFSETS);
-        long skipped = open.skipAhead(end);
+        long end = purge.writesRuns() ? to : Math.min(to, open.mark().horizon() + MAX_OFFSETS);
+        long skipped = open.skipAhead(end, purge.writesRuns());
         open.order(open.mark().orders().purged(to, open.timeMicros()));
         return new QueueResult.Purged(waiting.size() + skipped, waiting.size() == MAX_ROWS || end < to);
     }

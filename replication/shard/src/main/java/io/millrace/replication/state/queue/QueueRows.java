@@ -12,7 +12,6 @@ import io.millrace.replication.state.queue.QueueRecord.State;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -99,25 +98,17 @@ public final class QueueRows {
         rows.scan(Family.QUEUE, from, to, (key, value) -> visitor.test(decodeRecord(QueueKeys.offset(key), value)));
     }
 
-    /**
-     * Returns which offsets from {@code base} on, a multiple of {@link #CHUNK}, are settled or have a row of their own.
-     * Ignores the low mark.
-     */
-    public static BitSet settled(Rows rows, int partition, UUID queue, long base) {
-        return SettledBits.decode(
-                rows.get(Family.QUEUE, new QueueKeys(partition, queue).bits(base / SettledBits.CHUNK)));
+    /** Returns which offsets in [from, to) are settled or have a row of their own. Ignores the low mark. */
+    public static OffsetRuns settled(Rows rows, int partition, UUID queue, long from, long to) {
+        return new SettledBits(rows, new QueueKeys(partition, queue)).within(from, to);
     }
 
     /** Returns how many offsets in [from, to) are settled or have a row of their own. */
     public static long countSettled(Rows rows, int partition, UUID queue, long from, long to) {
-        QueueKeys keys = new QueueKeys(partition, queue);
         long[] count = {0};
-        rows.scan(Family.QUEUE, keys.bits(from / CHUNK), keys.bits((to + CHUNK - 1) / CHUNK), (key, value) -> {
-            long base = QueueKeys.offset(key) * CHUNK; // these keys contain a chunk number in place of the offset
-            BitSet bits = SettledBits.decode(value);
-            count[0] += bits.get((int) Math.max(0, from - base), (int) Math.min(CHUNK, to - base))
-                    .cardinality();
-            return true;
+        new SettledBits(rows, new QueueKeys(partition, queue)).scan(from, span -> {
+            count[0] += span.count(from, to);
+            return span.to() < to;
         });
         return count[0];
     }
@@ -127,25 +118,8 @@ public final class QueueRows {
      * mark.
      */
     public static long firstUnsettled(Rows rows, int partition, UUID queue, long from) {
-        if (!settled(rows, partition, queue, from).get((int) (from % CHUNK))) {
-            return from; // the usual case, in which a scan costs several times as much
-        }
-        QueueKeys keys = new QueueKeys(partition, queue);
-        long[] next = {from};
-        rows.scan(Family.QUEUE, keys.bits(from / CHUNK), keys.bits(-1), (key, value) -> {
-            long base = QueueKeys.offset(key) * CHUNK;
-            if (base > next[0]) {
-                return false; // the chunk before this one has no settled offset
-            }
-            int clear = SettledBits.decode(value).nextClearBit((int) (next[0] - base));
-            next[0] = base + Math.min(clear, CHUNK);
-            return clear >= CHUNK;
-        });
-        return next[0];
+        return new SettledBits(rows, new QueueKeys(partition, queue)).firstClear(from, Long.MAX_VALUE);
     }
-
-    /** The number of offsets that one call of {@link #settled} covers. */
-    public static final int CHUNK = SettledBits.CHUNK;
 
     /** Returns the parked keys, whose records are not delivered, by their hash. */
     public static Map<Long, ParkedKey> parked(Rows rows, int partition, UUID queue) {

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 
 /**
  * Converts the rows of a partition's queues to and from the entries of a backup's snapshot. Snapshots have the rows of
- * formats 3, without the keys that sort delayed records. If a row's layout changes, this class must convert it.
+ * formats 4, without the keys that sort delayed records. If a row's layout changes, this class must convert it.
  */
 public final class QueueSnapshotRows {
     /** Keeps an entry well below the size of a command. */
@@ -55,7 +55,8 @@ public final class QueueSnapshotRows {
         try {
             Object decoded = switch (key.byteAt(0)) {
                 case QueueKeys.MARK -> QueueRows.decodeMark(value);
-                case QueueKeys.BITS -> SettledBits.decode(value);
+                case QueueKeys.BITS ->
+                    SettledSpan.decode(key.substring(1).asReadOnlyByteBuffer().getLong(), value);
                 case QueueKeys.GOING_ON, QueueKeys.DEAD -> QueueRows.decodeRecord(0, value);
                 case QueueKeys.PARKED -> QueueRows.decodeParked(value);
                 case QueueKeys.ACKS -> acks(value);

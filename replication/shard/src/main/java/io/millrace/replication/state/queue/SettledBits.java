@@ -3,12 +3,13 @@ package io.millrace.replication.state.queue;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import java.util.BitSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The offsets from the low mark on that are acked or have a row of their own. There is one bit for each offset and
  * 1,024 bits in a row. A row of only ones is stored as a single byte. Each row is read once, and written once by
- * {@link #flush}. Used within one apply.
+ * {@link #flush}. Used within one apply or one view.
  */
 final class SettledBits {
     static final int CHUNK = 1024;
@@ -18,8 +19,7 @@ final class SettledBits {
 
     private final Rows rows;
     private final QueueKeys keys;
-    private long loaded = -1;
-    private BitSet bits = new BitSet();
+    private @Nullable SettledSpan loaded;
     private boolean isChanged;
 
     SettledBits(Rows rows, QueueKeys keys) {
@@ -28,57 +28,72 @@ final class SettledBits {
     }
 
     boolean get(long offset) {
-        return chunk(offset).get((int) (offset % CHUNK));
+        return span(offset).bits().get((int) (offset % CHUNK));
     }
 
     void set(long offset) {
-        chunk(offset).set((int) (offset % CHUNK));
-        isChanged = true;
+        if (!get(offset)) {
+            chunkToChange(offset).set((int) (offset % CHUNK));
+        }
     }
 
     boolean areClear(long from, long to) {
-        for (long next = from; next < to; ) {
-            int first = (int) (next % CHUNK);
-            int end = (int) Math.min(CHUNK, first + to - next);
-            int set = chunk(next).nextSetBit(first);
-            if (set >= 0 && set < end) {
-                return false;
-            }
-            next += end - first;
-        }
-        return true;
+        return first(from, to, true) == to;
     }
 
-    /** Sets the bits in [from, to). Returns how many of them were clear before. */
-    long setAll(long from, long to) {
+    /**
+     * Sets the bits in [from, to). Returns how many of them were clear before.
+     *
+     * @param writesRuns whether adjacent chunks without a row get one row together, as {@link SettledSpan} describes
+     */
+    long setAll(long from, long to, boolean writesRuns) {
         long set = 0;
-        for (long next = from; next < to; ) {
-            BitSet some = chunk(next);
-            int first = (int) (next % CHUNK);
-            int end = (int) Math.min(CHUNK, first + to - next);
-            int clear = end - first - some.get(first, end).cardinality();
-            if (clear > 0) {
-                some.set(first, end);
+        long next = firstClear(from, to);
+        while (next < to) {
+            SettledSpan span = span(next);
+            long end = Math.min(span.to(), to - to % CHUNK);
+            if (writesRuns && next % CHUNK == 0 && end - next > CHUNK) {
+                set += end - next;
+                loaded = SettledSpan.full(next, end);
                 isChanged = true;
-                set += clear;
+            } else {
+                long base = next - next % CHUNK;
+                end = Math.min(to, base + CHUNK);
+                set += end - next - span.count(next, end);
+                chunkToChange(next).set((int) (next - base), (int) (end - base));
             }
-            next += end - first;
+            next = firstClear(end, to);
         }
         return set;
     }
 
     /** Returns the first offset from {@code from} on without a bit, or {@code end}. */
     long firstClear(long from, long end) {
+        return first(from, end, false);
+    }
+
+    /** Returns the offsets in [from, to) that have a bit. */
+    OffsetRuns within(long from, long to) {
+        OffsetRuns settled = new OffsetRuns();
+        long next = first(from, to, true);
+        while (next < to) {
+            long end = firstClear(next, to);
+            settled.add(next, end);
+            next = first(end, to, true);
+        }
+        return settled;
+    }
+
+    private long first(long from, long end, boolean isSet) {
         long next = from;
         while (next < end) {
-            int clear = chunk(next).nextClearBit((int) (next % CHUNK));
-            long found = next - next % CHUNK + clear;
-            if (clear < CHUNK) {
-                return Math.min(found, end);
+            SettledSpan span = span(next);
+            next = span.next(next, isSet);
+            if (next < span.to()) {
+                break;
             }
-            next = found;
         }
-        return end;
+        return Math.min(next, end);
     }
 
     /** Deletes the rows between two low marks. */
@@ -89,7 +104,7 @@ final class SettledBits {
             return;
         }
         flush();
-        loaded = -1;
+        loaded = null;
         if (to - from <= 16) {
             for (long chunk = from; chunk < to; chunk++) {
                 rows.delete(Family.QUEUE, keys.bits(chunk));
@@ -100,20 +115,52 @@ final class SettledBits {
     }
 
     void flush() {
-        if (isChanged) {
-            rows.put(Family.QUEUE, keys.bits(loaded), encode(bits));
+        if (isChanged && loaded != null) {
+            rows.put(Family.QUEUE, keys.bits(loaded.lastChunk()), loaded.encode());
             isChanged = false;
         }
     }
 
-    private BitSet chunk(long offset) {
-        long chunk = offset / CHUNK;
-        if (chunk != loaded) {
-            flush();
-            bits = decode(rows.get(Family.QUEUE, keys.bits(chunk)));
-            loaded = chunk;
-        }
+    /** Returns the bits of the chunk of an offset that is not settled. */
+    private BitSet chunkToChange(long offset) {
+        long base = offset - offset % CHUNK;
+        BitSet bits = span(offset).bits();
+        loaded = new SettledSpan(base, base + CHUNK, bits);
+        isChanged = true;
         return bits;
+    }
+
+    private SettledSpan span(long offset) {
+        if (loaded == null || offset < loaded.from() || offset >= loaded.to()) {
+            flush();
+            loaded = read(offset / CHUNK);
+        }
+        return loaded;
+    }
+
+    /** Returns the row that covers a chunk, or else the empty span up to the next row. */
+    private SettledSpan read(long chunk) {
+        byte[] value = rows.get(Family.QUEUE, keys.bits(chunk));
+        if (value != null) {
+            return SettledSpan.decode(chunk, value);
+        }
+        long from = chunk * CHUNK;
+        SettledSpan[] found = {new SettledSpan(from, Long.MAX_VALUE, new BitSet(CHUNK))};
+        scan(from, next -> {
+            found[0] = next.from() <= from ? next : new SettledSpan(from, next.from(), found[0].bits());
+            return false;
+        });
+        return found[0];
+    }
+
+    /** Visits the stored rows that end above an offset, until the visitor returns false. */
+    void scan(long offset, Predicate<SettledSpan> visitor) {
+        // These keys contain a chunk number in place of the offset.
+        rows.scan(
+                Family.QUEUE,
+                keys.bits(offset / CHUNK),
+                keys.bits(-1),
+                (key, value) -> visitor.test(SettledSpan.decode(QueueKeys.offset(key), value)));
     }
 
     static byte[] encode(BitSet bits) {
@@ -127,10 +174,7 @@ final class SettledBits {
         return value;
     }
 
-    static BitSet decode(byte @Nullable [] value) {
-        if (value == null) {
-            return new BitSet(CHUNK);
-        }
+    static BitSet decode(byte[] value) {
         if (value.length == 1 && value[0] == FULL) {
             BitSet full = new BitSet(CHUNK);
             full.set(0, CHUNK);

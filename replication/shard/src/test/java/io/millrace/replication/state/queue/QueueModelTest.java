@@ -560,8 +560,7 @@ class QueueModelTest {
     }
 
     private boolean isSettled(long offset) {
-        return QueueRows.settled(rows, PARTITION, QUEUE, offset / QueueRows.CHUNK * QueueRows.CHUNK)
-                .get((int) (offset % QueueRows.CHUNK));
+        return QueueRows.settled(rows, PARTITION, QUEUE, offset, offset + 1).contains(offset);
     }
 
     private long count(State state) {

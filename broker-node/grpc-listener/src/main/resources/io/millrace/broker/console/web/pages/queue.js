@@ -23,7 +23,7 @@ import { NO_COUNTS, oldestMillis } from './queues.js';
 /** @import { Queue } from '../api/queues.js' */
 
 /** @type {Api.QueueReason[]} */
-const NEED_ATTENTION = ['LED_ELSEWHERE', 'QUEUE_PAUSED', 'NO_WORKERS', 'KEYS_PARKED', 'WORKERS_BUSY'];
+const NEED_ATTENTION = ['LED_ELSEWHERE', 'QUEUE_PAUSED', 'NO_WORKERS', 'KEYS_PARKED', 'WORKERS_BUSY', 'STORE_UNREADABLE'];
 
 /**
  * Leaves out what does not concern the queue. AMQP consumers have neither keys nor leases that expire.
