@@ -10,11 +10,16 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
+import io.millrace.client.QueueSettings;
+import io.millrace.client.QueueWorker;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.testing.FullStage;
+import io.millrace.v1.DescribeQueueRequest;
+import io.millrace.v1.QueueServiceGrpc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -41,6 +46,7 @@ final class OffloadedClusterIT {
             follower.usableBytes.set(Long.MAX_VALUE);
 
             topic.write(100, 110, 10);
+            assertEveryBrokerSaysWhyAQueueWaits(cluster, client, store);
             new Reassigner(cluster.broker(1)).move("history", 0);
             assertThat(topic.describe().offloadedBytes()).isGreaterThan(100_000);
             assertThat(topic.read(0)).isEqualTo(topic.keys(0, 110));
@@ -57,6 +63,33 @@ final class OffloadedClusterIT {
                     .untilAsserted(client.admin().backups()::create);
             topic.offload();
             assertThat(topic.read(0)).isEqualTo(topic.keys(0, 120));
+        }
+    }
+
+    @SuppressWarnings("try") // the worker only has to run
+    private static void assertEveryBrokerSaysWhyAQueueWaits(TestCluster cluster, MillraceClient client, Path store)
+            throws IOException {
+        Path elsewhere = Files.move(store, store.resolveSibling("elsewhere"));
+        client.queues().create("jobs", "history", true, QueueSettings.DEFAULT);
+        cluster.awaitMetadata();
+        try (QueueWorker worker = client.work("jobs").handle(message -> {})) {
+            awaitWaitReasons(cluster, reason -> reason.contains("object store"));
+            Files.move(elsewhere, store);
+            awaitWaitReasons(cluster, String::isEmpty);
+            eventually("all messages")
+                    .until(() ->
+                            client.queues().describe("jobs").partitions().get(0).acked() == 110);
+        }
+        client.queues().delete("jobs", false);
+    }
+
+    private static void awaitWaitReasons(TestCluster cluster, Predicate<String> isExpected) {
+        DescribeQueueRequest request =
+                DescribeQueueRequest.newBuilder().setQueue("jobs").build();
+        for (TestBroker broker : cluster.brokers()) {
+            var queues = QueueServiceGrpc.newBlockingStub(broker.channel());
+            eventually("the reason")
+                    .until(() -> queues.describeQueue(request).getPartitions(0).getWaitReason(), isExpected);
         }
     }
 
