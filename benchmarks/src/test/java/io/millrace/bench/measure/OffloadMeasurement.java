@@ -6,6 +6,7 @@ import static io.millrace.bench.measure.Figures.secondsSince;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.client.Consumer;
+import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
@@ -14,22 +15,93 @@ import io.millrace.it.backup.BackupSteps;
 import io.millrace.it.backup.BackupSteps.Content;
 import io.millrace.it.backup.OffloadedBroker;
 import io.millrace.it.backup.TestStore;
+import io.millrace.it.cluster.ForkedCluster;
+import io.millrace.it.cluster.MetricsPage;
+import io.millrace.it.cluster.ProcessCost;
+import io.millrace.testing.Release;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Offloads 5 GB in one partition and 1 GB in 200 others, and replays them with 30 ms added to each request. */
+/** Measures the cost of offloading records, and of reading them afterwards. */
 @Timeout(3_600)
 final class OffloadMeasurement {
+    private static final String BACKLOG = "backlog";
+    private static final int BACKLOG_PARTITIONS = 16;
+
+    /** Offloads a backlog of 1 GB from a broker process to a new S3 server, once with each build. */
+    @Test
+    void comparesWithTheLastRelease(@TempDir Path released, @TempDir Path current) throws IOException {
+        measureBuild("release " + Release.LATEST, Release.LATEST.lib(), released);
+        measureBuild("this build", null, current);
+    }
+
+    private static void measureBuild(String build, @Nullable Path jars, Path directory) throws IOException {
+        List<String> wrapper = new ArrayList<>(TestStore.withKeys());
+        wrapper.add("MILLRACE_JVM_PROFILE=service");
+        try (TestStore store = new TestStore(TestStore.Kind.S3, directory);
+                ForkedCluster broker = ForkedCluster.in(directory)
+                        .brokers(1)
+                        .onLoopback()
+                        .jars(jars)
+                        .runUnder(1, wrapper)
+                        .settings(store.settings("storage.shards=2", "backup.interval=1s", "kafka.port=-1"))
+                        .start();
+                MillraceClient client = Millrace.connect(broker.bootstrap())) {
+            broker.awaitHealthy();
+            BackupSteps.awaitBackups(client);
+            broker.createTopic(NewTopic.of(BACKLOG, BACKLOG_PARTITIONS).configuredBy(Map.of("backup", "off")));
+            Content backlog =
+                    BackupSteps.fill(client, BACKLOG, BACKLOG_PARTITIONS, scaled(100_000), BackupSteps.VALUE_BYTES);
+            measureOffloading(build, broker, backlog.bytes());
+            assertThat(BackupSteps.read(client, BACKLOG)).isEqualTo(backlog);
+        }
+    }
+
+    /** The time includes the upload, the broker's checks of the uploaded blocks, and their eviction. */
+    private static void measureOffloading(String build, ForkedCluster broker, long bytes) {
+        long idleHeap = ProcessCost.liveHeapBytes(broker.pid(1));
+        MetricsPage before = broker.metrics(1);
+        long start = System.nanoTime();
+        broker.admin().alterTopicConfig(BACKLOG, Map.of("backup", "on", "local.retention.bytes", "0"), List.of());
+        awaitLocalBytes(broker, bytes / 2);
+        long busyHeap = ProcessCost.liveHeapBytes(broker.pid(1));
+        awaitLocalBytes(broker, 0);
+        double seconds = secondsSince(start);
+        MetricsPage after = broker.metrics(1);
+
+        print("%s: offloads %,d MB in %.1f s, at %.0f MB/s", build, bytes / 1_000_000, seconds, bytes / 1e6 / seconds);
+        print(
+                "%s: requests: %s",
+                build,
+                Stream.of("put", "get", "head", "list", "delete")
+                        .map(kind ->
+                                (BackupSteps.requests(after, kind) - BackupSteps.requests(before, kind)) + " " + kind)
+                        .collect(Collectors.joining(", ")));
+        print(
+                "%s: live heap of %d MiB before, %d MiB halfway, %d MiB after",
+                build, idleHeap >> 20, busyHeap >> 20, ProcessCost.liveHeapBytes(broker.pid(1)) >> 20);
+    }
+
+    private static void awaitLocalBytes(ForkedCluster broker, long limit) {
+        BackupSteps.EVENTUALLY.until(() -> BackupSteps.localBytes(broker.admin(), BACKLOG), bytes -> bytes <= limit);
+    }
+
+    /** Offloads 5 GB in one partition and 1 GB in 200 others, and replays them with 30 ms added to each request. */
     @ParameterizedTest
     @EnumSource
     void measuresDiskUseAndReplays(TestStore.Kind kind, @TempDir Path directory) throws IOException {

@@ -3,6 +3,7 @@ package io.millrace.it.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.client.Admin;
 import io.millrace.client.Backups;
 import io.millrace.client.Consumer;
 import io.millrace.client.MillraceClient;
@@ -103,12 +104,20 @@ public final class BackupSteps {
 
     /** Returns the number of PUT requests that a broker has sent to its store. */
     public static double puts(ForkedBroker broker) {
-        return MetricsPage.of("127.0.0.1", broker.httpPort())
-                .values("millrace_object_store_requests_total")
-                .entrySet()
-                .stream()
-                .filter(one -> one.getKey().contains("\"put\""))
-                .mapToDouble(Map.Entry::getValue)
+        return (double) requests(MetricsPage.of("127.0.0.1", broker.httpPort()), "put");
+    }
+
+    /** Returns the number of requests of one kind, such as {@code get}, that a broker has sent to its store. */
+    public static long requests(MetricsPage metrics, String operation) {
+        return metrics.values("millrace_object_store_requests_total").entrySet().stream()
+                .filter(one -> one.getKey().contains('"' + operation + '"'))
+                .mapToLong(one -> one.getValue().longValue())
+                .sum();
+    }
+
+    public static long localBytes(Admin admin, String topic) {
+        return admin.describeTopic(topic).partitions().stream()
+                .mapToLong(one -> one.bytes() - one.offloadedBytes())
                 .sum();
     }
 }

@@ -53,14 +53,8 @@ public final class OffloadedBroker implements AutoCloseable {
                         .configuredBy(Map.of("local.retention.bytes", Long.toString(retainedBytes))));
         Content content = BackupSteps.fill(client, topic, partitions, records, VALUE_BYTES);
         long limit = retainedBytes == 0 ? 0 : retainedBytes + SLACK_BYTES;
-        EVENTUALLY.until(() -> localBytes(topic), bytes -> bytes <= limit);
+        EVENTUALLY.until(() -> BackupSteps.localBytes(client.admin(), topic), bytes -> bytes <= limit);
         return content;
-    }
-
-    private long localBytes(String topic) {
-        return client.admin().describeTopic(topic).partitions().stream()
-                .mapToLong(one -> one.bytes() - one.offloadedBytes())
-                .sum();
     }
 
     /** Waits until the data directory is smaller than a limit, and returns its size. */

@@ -41,7 +41,7 @@ public final class TestStore implements AutoCloseable {
     }
 
     /** Returns the command under which a broker process gets the keys of the test server, and no other credentials. */
-    static List<String> withKeys() {
+    public static List<String> withKeys() {
         return Stream.concat(
                         Stream.of("env", "-u", "AWS_SESSION_TOKEN"),
                         S3Server.KEYS.entrySet().stream().map(key -> key.getKey() + "=" + key.getValue()))
