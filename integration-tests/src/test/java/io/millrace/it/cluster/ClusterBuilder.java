@@ -20,6 +20,7 @@ public final class ClusterBuilder {
     final Map<Integer, List<String>> wrappers = new HashMap<>();
     int brokers = 3;
     int capacity;
+    int otherMachines;
     boolean loopback;
     boolean kafka;
     boolean amqp;
@@ -47,6 +48,12 @@ public final class ClusterBuilder {
     /** Sets the maximum number of brokers, including those that {@link ForkedCluster#join join} later. */
     public ClusterBuilder capacity(int count) {
         capacity = count;
+        return this;
+    }
+
+    /** Adds machines for other processes to the {@link Network}. Their numbers follow the {@link #capacity}. */
+    public ClusterBuilder otherMachines(int count) {
+        otherMachines = count;
         return this;
     }
 

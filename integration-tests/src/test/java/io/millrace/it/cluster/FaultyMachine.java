@@ -5,8 +5,8 @@ import io.millrace.testing.Prerequisites;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ public final class FaultyMachine {
     private static final int EIO = 5;
 
     private final Map<String, String> environment;
-    private final MappedByteBuffer switches;
+    private final ByteBuffer switches;
 
     /** @param home of the broker, where the switches lie; its data is below it */
     FaultyMachine(Path library, Path home) {
@@ -43,17 +43,20 @@ public final class FaultyMachine {
                 file.toString(),
                 "FAULTS_DIRECTORY",
                 home.resolve("data").toString());
+        switches = mapSwitches(file, SWITCHES_BYTES);
+        repairDisk();
+    }
+
+    static ByteBuffer mapSwitches(Path file, int bytes) {
         try {
-            Files.createDirectories(home);
+            Files.createDirectories(file.resolveSibling(""));
             try (FileChannel channel = FileChannel.open(
                     file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-                switches = channel.map(FileChannel.MapMode.READ_WRITE, 0, SWITCHES_BYTES);
+                return channel.map(FileChannel.MapMode.READ_WRITE, 0, bytes).order(ByteOrder.nativeOrder());
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        switches.order(ByteOrder.nativeOrder());
-        repairDisk();
     }
 
     /** Returns the library, and compiles it on first use. */

@@ -93,7 +93,7 @@ public final class ForkedCluster implements AutoCloseable {
             Path library = FaultyMachine.library();
             IntStream.rangeClosed(1, capacity).forEach(id -> machines.add(new FaultyMachine(library, home(id))));
         }
-        this.network = options.loopback ? new LoopbackNetwork() : Network.of(capacity);
+        this.network = options.loopback ? new LoopbackNetwork() : Network.of(capacity + options.otherMachines);
 
         for (int id = 1; id <= capacity; id++) {
             ports.add(

@@ -10,11 +10,14 @@ import io.millrace.it.faults.check.NoLeaks;
 import io.millrace.it.faults.check.NoOrphans;
 import io.millrace.it.faults.fault.BitFlips;
 import io.millrace.it.faults.fault.ClockJump;
+import io.millrace.it.faults.fault.CorruptUploads;
 import io.millrace.it.faults.fault.Cut;
 import io.millrace.it.faults.fault.DamagedReplacement;
 import io.millrace.it.faults.fault.FailedDisk;
+import io.millrace.it.faults.fault.FailedStore;
 import io.millrace.it.faults.fault.Fault;
 import io.millrace.it.faults.fault.FullDisk;
+import io.millrace.it.faults.fault.FullStore;
 import io.millrace.it.faults.fault.Kill;
 import io.millrace.it.faults.fault.KillMirror;
 import io.millrace.it.faults.fault.LostDisk;
@@ -23,9 +26,11 @@ import io.millrace.it.faults.fault.NewAddress;
 import io.millrace.it.faults.fault.Pause;
 import io.millrace.it.faults.fault.PortCut;
 import io.millrace.it.faults.fault.RestartStorm;
+import io.millrace.it.faults.fault.SiteCut;
 import io.millrace.it.faults.fault.SlowDisk;
 import io.millrace.it.faults.fault.SlowNetwork;
 import io.millrace.it.faults.fault.StalledDisk;
+import io.millrace.it.faults.fault.StalledStore;
 import io.millrace.it.faults.fault.Stop;
 import io.millrace.it.faults.fault.StoreOutage;
 import io.millrace.it.faults.fault.Target.Scope;
@@ -101,7 +106,14 @@ final class Catalog {
             new DamagedReplacement(),
             new BitFlips(Rot.INDEX, true),
             new BitFlips(Rot.RAFT_LOG, true),
-            new LostDisk());
+            new LostDisk(),
+            new StalledStore(),
+            new FailedStore(),
+            new FullStore(),
+            new CorruptUploads(CorruptUploads.Folder.PACKS),
+            new CorruptUploads(CorruptUploads.Folder.SNAPSHOTS),
+            new CorruptUploads(CorruptUploads.Folder.MANIFESTS),
+            new SiteCut());
 
     /** These faults are injected while another one lasts, so they must not wait for the cluster. */
     static final List<Fault> SECOND_FAULTS = List.of(

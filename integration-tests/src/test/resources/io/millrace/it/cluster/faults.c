@@ -2,10 +2,12 @@
  * Faults of a machine for one process, which is started with this library in LD_PRELOAD: a disk that is full, slow, fails or hangs, and a wall clock that has jumped.
  *
  * FAULTS_SWITCHES names a file of five 64-bit numbers, which the test changes while the process runs; FAULTS_DIRECTORY the directory below which the disk is meant.
+ * FAULTS_MOUNT_SWITCHES and FAULTS_MOUNT are optional, and do the same for a directory that several processes share.
  * The monotonic clock stays as it is, as on a real machine.
  * For 64-bit Linux, where off_t and off64_t are the same.
  */
 #define _GNU_SOURCE
+#undef _FORTIFY_SOURCE /* It would define pread in the headers. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -34,30 +36,78 @@ static struct switches healthy = {0, 0, 0, -1, 0};
 static struct switches *now = &healthy;
 static const char *directory = "";
 
+enum mount_failure { NONE, STALL, IO_ERROR, NO_SPACE, CORRUPTION };
+
+struct mount_switches {
+    volatile int64_t failure;
+    volatile int64_t hits; /* the number of affected calls */
+    char path_part[32];    /* only files with this text in their path are affected */
+};
+
+static struct mount_switches healthy_mount;
+static struct mount_switches *shared = &healthy_mount;
+static const char *mount_point = "";
+
 #define REAL(name) \
     static __typeof__(name) *real; \
     if (real == NULL) real = (__typeof__(name) *)dlsym(RTLD_NEXT, #name)
 
 #define SAME(name, as) extern __typeof__(name) name __attribute__((alias(#as)))
 
-__attribute__((constructor)) static void begin(void) {
-    const char *file = getenv("FAULTS_SWITCHES");
-    const char *below = getenv("FAULTS_DIRECTORY");
+/* Returns the mapped switches of a directory, or the fallback if there are none. */
+static void *map_switches(const char *file, const char *below, size_t size, void *fallback) {
     int fd = file == NULL || below == NULL ? -1 : open(file, O_RDWR | O_CLOEXEC);
-    if (fd < 0) return;
-    void *mapped = mmap(NULL, sizeof(struct switches), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    if (fd < 0) return fallback;
+    void *mapped = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     close(fd);
-    if (mapped == MAP_FAILED) return;
-    directory = below;
-    now = mapped;
+    return mapped == MAP_FAILED ? fallback : mapped;
+}
+
+__attribute__((constructor)) static void begin(void) {
+    const char *disk = getenv("FAULTS_DIRECTORY"), *mount = getenv("FAULTS_MOUNT");
+    if (disk != NULL) directory = disk;
+    if (mount != NULL) mount_point = mount;
+    now = map_switches(getenv("FAULTS_SWITCHES"), disk, sizeof *now, now);
+    shared = map_switches(getenv("FAULTS_MOUNT_SWITCHES"), mount, sizeof *shared, shared);
+}
+
+static int is_below(int fd, const char *root, const char *path_part) {
+    char link[32], path[4096];
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    ssize_t length = readlink(link, path, sizeof path - 1);
+    size_t prefix = strlen(root);
+    if (length <= (ssize_t)prefix) return 0;
+    path[length] = 0;
+    return strncmp(path, root, prefix) == 0 && path[prefix] == '/' && strstr(path + prefix, path_part) != NULL;
 }
 
 static int is_meant(int fd) {
-    char link[32], path[4096];
-    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    ssize_t length = readlink(link, path, sizeof path);
-    size_t prefix = strlen(directory);
-    return length > (ssize_t)prefix && strncmp(path, directory, prefix) == 0 && path[prefix] == '/';
+    return is_below(fd, directory, "");
+}
+
+/* Returns whether this failure of the shared directory affects a call, and counts the call if so. */
+static int meets(int fd, enum mount_failure failure) {
+    if (shared->failure != failure || !is_below(fd, mount_point, shared->path_part)) return 0;
+    __atomic_fetch_add(&shared->hits, 1, __ATOMIC_RELAXED);
+    return 1;
+}
+
+/* Waits while the shared directory stalls. Returns whether the call fails, and then sets errno. */
+static int mount_fails(int fd, int writes) {
+    if (meets(fd, STALL)) {
+        while (shared->failure == STALL) usleep(2000);
+    }
+    int error = meets(fd, IO_ERROR) ? EIO : writes && meets(fd, NO_SPACE) ? ENOSPC : 0;
+    if (error != 0) errno = error;
+    return error != 0;
+}
+
+/* Returns a copy with one flipped bit in every 8 KiB, which the caller frees. */
+static char *corrupted(const void *bytes, size_t count) {
+    const size_t distance = 8192;
+    char *copy = memcpy(malloc(count), bytes, count);
+    for (size_t at = random() % count % distance; at < count; at += distance) copy[at] ^= 1 << random() % 8;
+    return copy;
 }
 
 /* Whether an operation on a file fails, after it has waited as long as the disk hangs; errno says why. */
@@ -70,7 +120,7 @@ static int fails(int fd) {
 
 /* Whether a write fails, also for want of room: that is used up by what lies behind the end of the file. */
 static int fails_to_write(int fd, int64_t bytes, int64_t position) {
-    if (fails(fd)) return 1;
+    if (fails(fd) || mount_fails(fd, 1)) return 1;
     if (now->free_bytes < 0 || !is_meant(fd)) return 0;
     struct stat file;
     if (fstat(fd, &file) != 0 || !S_ISREG(file.st_mode)) return 0;
@@ -92,8 +142,19 @@ static int64_t length(const struct iovec *parts, int count) {
 
 ssize_t write(int fd, const void *bytes, size_t count) {
     REAL(write);
-    return fails_to_write(fd, count, -1) ? -1 : real(fd, bytes, count);
+    if (fails_to_write(fd, count, -1)) return -1;
+    if (count == 0 || !meets(fd, CORRUPTION)) return real(fd, bytes, count);
+    char *copy = corrupted(bytes, count);
+    ssize_t written = real(fd, copy, count);
+    free(copy);
+    return written;
 }
+
+ssize_t pread(int fd, void *bytes, size_t count, off_t position) {
+    REAL(pread);
+    return mount_fails(fd, 0) ? -1 : real(fd, bytes, count, position);
+}
+SAME(pread64, pread);
 
 ssize_t writev(int fd, const struct iovec *parts, int count) {
     REAL(writev);

@@ -2,7 +2,6 @@ package io.millrace.it.faults.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MirrorTopic;
 import io.millrace.client.Mirrors;
@@ -18,7 +17,7 @@ public record EqualMirror() implements Check {
     @Override
     public String verify(Round round) {
         long records = 0;
-        try (MillraceClient mirror = Millrace.connect(round.mirror().bootstrap())) {
+        try (MillraceClient mirror = round.connectToMirror()) {
             for (String topic : round.topics()) {
                 // A link does not copy the topics of AMQP queues.
                 if (topic.startsWith(round.name(""))) {

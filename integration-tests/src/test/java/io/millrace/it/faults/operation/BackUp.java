@@ -3,6 +3,8 @@ package io.millrace.it.faults.operation;
 import static java.util.Objects.requireNonNull;
 
 import io.millrace.client.Backups;
+import io.millrace.client.MillraceException;
+import io.millrace.error.ErrorCode;
 import io.millrace.it.faults.testbed.Round;
 import java.time.Duration;
 
@@ -10,6 +12,14 @@ import java.time.Duration;
 public final class BackUp extends Operation {
     public BackUp(Round round, long seed) {
         super("backup", Duration.ofSeconds(10), round, seed);
+    }
+
+    /** Pruning is refused between the discovery of a corrupted pack and its repair. */
+    @Override
+    boolean isExpected(MillraceException error) {
+        return testbed.storeMount().mayHaveDamage()
+                && error.code() == ErrorCode.CORRUPT
+                && String.valueOf(error.getMessage()).contains("has damaged packs");
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewLink;
 import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.it.cluster.Network;
 import io.millrace.testing.FreePorts;
 import java.io.IOException;
 import java.io.Writer;
@@ -25,6 +26,7 @@ public final class Round implements AutoCloseable {
     private final List<String> topics = new CopyOnWriteArrayList<>();
     private final AtomicInteger disruptions = new AtomicInteger();
     private final Multiset<String> moves = ConcurrentHashMultiset.create();
+    private final String mirrorAddress;
     private ForkedBroker mirror;
 
     public Round(Testbed testbed, int number) throws IOException {
@@ -34,10 +36,15 @@ public final class Round implements AutoCloseable {
         try (Writer file = Files.newBufferedWriter(directory.resolve(LINK + ".properties"))) {
             testbed.kafka().store(file, null);
         }
+        Network network = testbed.cluster().network();
+        String host = network.host(Testbed.MIRROR_MACHINE);
+        int port = FreePorts.take(1).get(0);
+        mirrorAddress = host + ":" + port;
         mirror = ForkedBroker.in(directory.resolve("mirror"))
                 .heap("256m")
-                .port(FreePorts.take(1).get(0))
-                .with("--set=mirror.sources=" + directory)
+                .under(network.wrapper(Testbed.MIRROR_MACHINE).toArray(String[]::new))
+                .port(port)
+                .with("--set=mirror.sources=" + directory, "--set=listen.host=" + host, "--set=security=off")
                 .start();
     }
 
@@ -81,9 +88,13 @@ public final class Round implements AutoCloseable {
         return mirror;
     }
 
+    public MillraceClient connectToMirror() {
+        return Millrace.connect(mirrorAddress);
+    }
+
     /** Links the mirror broker to the topics and groups that have a name of this round. */
     public void startMirroring() {
-        try (MillraceClient client = Millrace.connect(mirror.bootstrap())) {
+        try (MillraceClient client = connectToMirror()) {
             client.admin()
                     .mirrors()
                     .create(NewLink.of(LINK, LINK).topics(name("*")).groups(name("*")));

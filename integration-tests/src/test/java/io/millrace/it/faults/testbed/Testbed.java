@@ -4,6 +4,7 @@ import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.it.cluster.ClusterBuilder;
+import io.millrace.it.cluster.FaultyMount;
 import io.millrace.it.cluster.ForkedCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,6 +20,9 @@ import java.util.stream.Stream;
  */
 public final class Testbed implements AutoCloseable {
     private static final int CAPACITY = 4;
+
+    /** The number of the mirror broker's machine in the network. */
+    public static final int MIRROR_MACHINE = CAPACITY + 1;
 
     /** The limit is short, so that a fault need not last long to exceed it. */
     public static final Duration MAX_REPLICA_LAG = Duration.ofSeconds(5);
@@ -40,6 +44,7 @@ public final class Testbed implements AutoCloseable {
     private final Path directory;
     private final Journal journal;
     private final Path store;
+    private final FaultyMount storeMount;
     private final ForkedCluster cluster;
     private final MillraceClient client;
     private final LoggedErrors errors = new LoggedErrors();
@@ -49,13 +54,16 @@ public final class Testbed implements AutoCloseable {
         this.directory = directory;
         journal = new Journal(directory.resolve("journal.log"));
         store = Files.createDirectory(directory.resolve("store"));
+        storeMount = new FaultyMount(store);
+        List<String> wrapper = Stream.of(List.of("env"), environment, storeMount.environment())
+                .flatMap(List::stream)
+                .toList();
         ClusterBuilder builder = ForkedCluster.in(directory);
         for (int broker = 1; broker <= CAPACITY; broker++) {
-            builder.runUnder(
-                    broker,
-                    Stream.concat(Stream.of("env"), environment.stream()).toList());
+            builder.runUnder(broker, wrapper);
         }
         cluster = builder.capacity(CAPACITY)
+                .otherMachines(1)
                 .onFaultyMachines()
                 .movable()
                 .secured()
@@ -77,6 +85,10 @@ public final class Testbed implements AutoCloseable {
 
     public Path store() {
         return store;
+    }
+
+    public FaultyMount storeMount() {
+        return storeMount;
     }
 
     public ForkedCluster cluster() {
