@@ -18,8 +18,10 @@ import io.millrace.client.Queues.Redrive;
 import io.millrace.client.Restore;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.DirectoryStore;
+import io.millrace.testing.DiskUse;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -96,6 +98,7 @@ class RestoredProtocolsTest {
 
     @Test
     void aPurgedQueueIsRestoredBesideItselfAndSurvivesARestart(@TempDir Path directory) throws Exception {
+        String keptTopic;
         String[] settings = settings(directory);
         try (TestBroker broker = TestBroker.start(directory.resolve("data"), settings);
                 MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort());
@@ -122,6 +125,12 @@ class RestoredProtocolsTest {
             BackupSteps.restore(backups, Restore.topic(topic, "with-queue"));
             BackupSteps.restore(backups, Restore.topic(topic, "without-queue"));
             client.queues().delete("mail-restored-2", true);
+            channel.queueDelete("mail");
+            BackupSteps.restore(backups, Restore.topic(topic, "own-name"));
+
+            channel.queueDeclare("never-restored", true, false, false, Map.of());
+            keptTopic = client.queues().describe("never-restored").queue().topic();
+            client.queues().delete("never-restored", true);
         }
         try (TestBroker broker = TestBroker.start(directory.resolve("data"), settings);
                 MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort());
@@ -136,12 +145,69 @@ class RestoredProtocolsTest {
                     .until(() -> client.queues().dead("mail-restored", 10).size() == 1);
             client.queues().redrive("mail-restored", Redrive.ALL);
             assertThat(get(channel, "mail-restored")).isEqualTo("purged");
+            assertThat(get(channel, "mail")).as("its exclusive owner is gone").isEqualTo("purged");
+            assertThat(client.admin().describeTopic(keptTopic).partitions()).hasSize(1);
             assertThat(client.admin()
                             .describeTopic("without-queue")
                             .partitions()
                             .get(0)
                             .logEnd())
                     .isOne();
+        }
+    }
+
+    @Test
+    void aMessageThatWasUnreadableIsNotDiscardedAfterItsRepair(@TempDir Path directory) throws Exception {
+        String[] settings = settings(directory);
+        Path data = directory.resolve("data");
+        try (TestBroker broker = TestBroker.start(data, settings);
+                Connection amqp = amqp(broker)) {
+            Channel channel = amqp.createChannel();
+            channel.exchangeDeclare("events", "direct", true);
+            channel.queueDeclare("mail", true, false, false, Map.of());
+            channel.queueBind("mail", "events", "key");
+            for (String body : List.of("intact-body", "second", "third")) {
+                publish(channel, body);
+            }
+        }
+        replaceInSegments(data, "intact-body", "broken-body");
+        try (TestBroker broker = TestBroker.start(data, settings);
+                Connection amqp = amqp(broker);
+                MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort())) {
+            assertThat(get(amqp.createChannel(), "mail")).isEqualTo("second");
+            EVENTUALLY.until(
+                    () -> client.queues().describe("mail").partitions().get(0),
+                    mail -> mail.dead() == 1 && mail.acked() == 1);
+        }
+        replaceInSegments(data, "broken-body", "intact-body");
+        try (TestBroker broker = TestBroker.start(data, settings);
+                Connection amqp = amqp(broker);
+                MillraceClient client = Millrace.connect("127.0.0.1:" + broker.broker.grpcPort())) {
+            Channel channel = amqp.createChannel();
+            GetResponse third = EVENTUALLY.until(() -> channel.basicGet("mail", false), Objects::nonNull);
+            channel.basicReject(third.getEnvelope().getDeliveryTag(), false);
+            // The pass that discards the rejected message has also seen the repaired one.
+            EVENTUALLY.until(
+                    () -> client.queues().describe("mail").partitions().get(0),
+                    mail -> mail.pending() == 0 && mail.dead() < 2);
+            assertThat(client.queues().dead("mail", 10))
+                    .extracting(dead -> dead.message().offset())
+                    .contains(0L);
+
+            client.queues().redrive("mail", Redrive.ALL);
+
+            assertThat(get(channel, "mail")).isEqualTo("intact-body");
+        }
+    }
+
+    private static void replaceInSegments(Path data, String text, String replacement) throws IOException {
+        for (Path file : DiskUse.files(data, any -> true)) {
+            if (file.toString().endsWith(".seg")) {
+                Files.writeString(
+                        file,
+                        Files.readString(file, StandardCharsets.ISO_8859_1).replace(text, replacement),
+                        StandardCharsets.ISO_8859_1);
+            }
         }
     }
 

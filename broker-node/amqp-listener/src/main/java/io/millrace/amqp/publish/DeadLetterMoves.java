@@ -169,7 +169,8 @@ public final class DeadLetterMoves {
             Map<Long, CompletableFuture<Boolean>> copies = new LinkedHashMap<>();
             for (QueueRecord state : page.step().messages()) {
                 LogRecord record = page.records().get(state.offset());
-                if (record != null) {
+                // No consumer has rejected a message that was unreadable. After a repair it waits for a redrive.
+                if (record != null && !state.reason().equals(QueueRecord.UNREADABLE)) {
                     copies.put(record.offset(), copy(queue, state, record));
                 }
             }

@@ -234,13 +234,9 @@ public final class AmqpQueues {
         return exclusive.ended(connection);
     }
 
-    /**
-     * Deletes the exclusive queues of this broker's connections before its start, and topics whose creation was
-     * interrupted. To be called before clients connect.
-     */
+    /** Deletes the exclusive queues of this broker's connections before its start. Called before clients connect. */
     public void deleteAbandoned() {
         exclusive.look();
-        topics.deleteUnfinished();
     }
 
     /** Deletes the exclusive and auto-delete queues whose clients are lost. Called by one thread at a time. */

@@ -15,7 +15,6 @@ import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueDeclares;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -28,14 +27,10 @@ import java.util.function.Supplier;
 final class QueueTopics {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** The broker that created the topic. */
-    private static final String CREATOR = "amqp.creator";
-
     private static final int TOPIC_NAME_ROOM = 200;
 
     private final Core core;
     private final BrokerConfig config;
-    private final String self;
     private final Executor calls;
     private final LongSupplier nanos;
     private final QueueDeclares declares;
@@ -44,7 +39,6 @@ final class QueueTopics {
     QueueTopics(Core core, BrokerConfig config, Executor calls, LongSupplier nanos) {
         this.core = core;
         this.config = config;
-        this.self = Integer.toString(config.cluster().brokerId());
         this.calls = calls;
         this.nanos = nanos;
         this.declares = core.queues().declares();
@@ -62,9 +56,8 @@ final class QueueTopics {
         String readable = TopicName.withLegalCharacters(name.substring(0, Math.min(name.length(), TOPIC_NAME_ROOM)));
         String topic = "amqp-" + readable + "-"
                 + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
-        Map<String, String> stored = new HashMap<>(declared);
-        stored.put(CREATOR, self);
-        Topics.Request wanted = new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(declaration), "", stored);
+        Topics.Request wanted =
+                new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(declaration), "", declared);
         return declares.declare(QueueRouter.caller(queue.namespace()), wanted, name, settings, deadline())
                 .thenApply(done -> true);
     }
@@ -98,24 +91,6 @@ final class QueueTopics {
             core.queues().admin().delete(caller, queue.name(), QueueAdmin.DeadCount.IGNORED, deadline());
             return true;
         });
-    }
-
-    /**
-     * Deletes the topics whose creation this broker began before its start, and did not finish. A restored topic has only
-     * inherited its creator, and an earlier release may have restored it without its queue.
-     */
-    void deleteUnfinished() {
-        core.partitions().image().topics().all().stream()
-                .filter(topic -> topic.queues().isEmpty()
-                        && topic.formerIds().isEmpty()
-                        && topic.state() != Topic.State.DELETING
-                        && self.equals(topic.foreignConfig().get(CREATOR)))
-                .forEach(topic -> {
-                    var unused = run(() -> {
-                        core.topics().delete(QueueRouter.caller(topic.namespace()), topic.name(), deadline());
-                        return true;
-                    });
-                });
     }
 
     private long deadline() {

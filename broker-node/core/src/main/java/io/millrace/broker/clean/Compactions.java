@@ -116,7 +116,7 @@ public final class Compactions implements AutoCloseable {
         }
         String resource = Topic.resource(topic.name(), number);
         Compaction compaction =
-                new Compaction(shard.batches(), id, rules, MAX_KEYS, bytes -> pace.take(bytes) && !isMoving(id));
+                new Compaction(shard.batches(), id, rules, MAX_KEYS, bytes -> pace.take(bytes) && mayContinue(id));
         busy = 1;
         try (Rewrites.Rewrite rewrite = shard.reassignments().rewrites().begin(id::equals)) {
             if (isMoving(id)) {
@@ -127,7 +127,7 @@ public final class Compactions implements AutoCloseable {
                 round = compaction.run(shard.time().nowMillis());
                 records.addAndGet(round.records());
                 rounds.addAndGet(round.records() > 0 ? 1 : 0);
-            } while (round.more() && !tasks.isStopped() && !isMoving(id));
+            } while (round.more() && !tasks.isStopped() && mayContinue(id));
             if (round.damaged() > 0) {
                 LOG.warn(
                         "Compaction of {} is incomplete: {} extents cannot be read from any replica; will retry in {}",
@@ -149,6 +149,12 @@ public final class Compactions implements AutoCloseable {
     }
 
     /** A reassignment is cancelled if records change that it has copied. */
+    /** An operator who has enabled compaction by mistake can stop it within a partition. */
+    private boolean mayContinue(PartitionId id) {
+        Topic topic = image.get().topic(id.topic());
+        return topic != null && compacts(topic) && !isMoving(id);
+    }
+
     private boolean isMoving(PartitionId id) {
         return image.get().layout().isReassigning(id);
     }

@@ -9,6 +9,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.millrace.replication.state.queue.QueueChange.Settlement;
+import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult.Outcome;
 import io.millrace.replication.state.queue.QueueResult.Verdict;
 import io.millrace.replication.state.queue.RecordFacts;
@@ -71,7 +72,7 @@ final class Settlements {
                 lease.job().offset(),
                 lease.attempt(),
                 0,
-                "The record cannot be read: it is damaged, or gone.",
+                QueueRecord.UNREADABLE,
                 lease.job().facts());
     }
 

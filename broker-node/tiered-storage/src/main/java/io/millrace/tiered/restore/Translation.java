@@ -18,6 +18,7 @@ import io.millrace.broker.metadata.layout.Balance;
 import io.millrace.broker.metadata.restore.RestoreChanges;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
+import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.internal.v1.RestoreRow;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -101,7 +102,10 @@ record Translation(ClusterImage source, RestoreRow restore) {
                             partition.keys(), List.of(), List.of(new Topic.Link(shard, 0, epochBase)));
                 })
                 .toList();
-        return topic.copiedAs(id(topic.id()), name(topic))
+        Topic kept = restore.hasTopic()
+                ? topic.withConfig(topic.config(), StrictQueues.withoutClients(topic.foreignConfig()))
+                : topic;
+        return kept.copiedAs(id(topic.id()), name(topic))
                 .withPartitions(partitions)
                 .withQueues(queues(topic))
                 .withAffinity(affinity)

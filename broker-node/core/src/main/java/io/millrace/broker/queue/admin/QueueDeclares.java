@@ -13,6 +13,7 @@ import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.common.Faults;
+import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import java.util.concurrent.CompletableFuture;
@@ -81,7 +82,10 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
         try {
             return admin.add(caller, name, topic.name(), true, settings, deadlineNanos);
         } catch (FaultException e) {
-            topics.delete(Caller.BROKER.in(caller.namespace()), topic.name(), deadlineNanos);
+            // After an unknown outcome the queue may exist, and have messages.
+            if (e.fault().effect() == Effect.NOT_WRITTEN) {
+                topics.delete(Caller.BROKER.in(caller.namespace()), topic.name(), deadlineNanos);
+            }
             throw e;
         }
     }

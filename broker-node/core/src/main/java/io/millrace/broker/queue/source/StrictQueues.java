@@ -1,5 +1,6 @@
 package io.millrace.broker.queue.source;
 
+import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -37,12 +38,12 @@ public final class StrictQueues {
     /** Marks a topic whose queue has lost its dead-letter exchange in a restore. The name is stored, and never changes. */
     private static final String KEEPS_DEAD = "queue.keeps-dead";
 
-    /** The foreign settings by which the AMQP listener deletes a queue, or drops or forwards its waiting messages. */
+    /** The foreign settings that tie a queue to the clients that it has had. */
+    private static final Set<String> CLIENT_SETTINGS = Set.of("amqp.exclusive", "amqp.owner", "amqp.consumed");
+
+    /** The other foreign settings by which the AMQP listener deletes a queue, or drops or forwards its waiting messages. */
     private static final Set<String> REMOVING_SETTINGS = Set.of(
-            "amqp.exclusive",
-            "amqp.owner",
             "amqp.auto-delete",
-            "amqp.consumed",
             ARGUMENT + "x-expires",
             ARGUMENT + "x-message-ttl",
             ARGUMENT + "x-max-length",
@@ -52,9 +53,14 @@ public final class StrictQueues {
 
     private StrictQueues() {}
 
+    /** Returns the foreign settings of a queue that is not deleted because its former owner or consumers are gone. */
+    public static Map<String, String> withoutClients(Map<String, String> foreignConfig) {
+        return Map.copyOf(Maps.filterKeys(foreignConfig, key -> !CLIENT_SETTINGS.contains(key)));
+    }
+
     /** Returns foreign settings without limits, expiry, automatic deletion and dead-letter exchange. */
     public static Map<String, String> keepingMessages(Map<String, String> foreignConfig) {
-        Map<String, String> kept = new HashMap<>(foreignConfig);
+        Map<String, String> kept = new HashMap<>(withoutClients(foreignConfig));
         kept.keySet().removeAll(REMOVING_SETTINGS);
         if (foreignConfig.containsKey(DEAD_LETTER_EXCHANGE)) {
             kept.put(KEEPS_DEAD, "true");

@@ -26,6 +26,9 @@ public record QueueRecord(
         RecordFacts facts,
         long changedMicros) {
 
+    /** The reason with which the broker rejects a record that it cannot read. The text is stored, and never changes. */
+    public static final String UNREADABLE = "The record cannot be read: it is damaged, or gone.";
+
     /** Returns the record with dates in place of shard times. */
     public QueueRecord dated(LongUnaryOperator dates) {
         return new QueueRecord(
