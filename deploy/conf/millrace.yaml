@@ -110,6 +110,10 @@ data-directory: /var/lib/millrace
 # files to reclaim disk space.
 #storage.rewrite-rate: 32MiB
 
+# Maximum total rate, in bytes per second, at which the broker recalls records from the object store for the
+# shards that it leads.
+#storage.recall-rate: 32MiB
+
 # Total read rate of the data scrubber, in bytes per second. The scrubber reads all files in the background to
 # detect corruption early. 0 disables scrubbing.
 #storage.scrub-rate: 8MiB
@@ -242,6 +246,10 @@ data-directory: /var/lib/millrace
 # Default for the topic setting retention.bytes: the size of a partition above which its oldest records are
 # deleted. 0 means no size limit. Use the same value on all brokers.
 #defaults.retention-bytes: 0
+
+# Default for the topic setting offload. With off, records are backed up but stay on the local disks, and
+# offloaded or restored records are recalled. Use the same value on all brokers.
+#defaults.offload: on
 
 # Port for Kafka clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured
 # standalone broker listens on port 9092 of the loopback address, and other brokers do not listen. auto also

@@ -38,6 +38,7 @@ import io.millrace.it.faults.operation.BackUp;
 import io.millrace.it.faults.operation.Erase;
 import io.millrace.it.faults.operation.MovePartitions;
 import io.millrace.it.faults.operation.Offload;
+import io.millrace.it.faults.operation.Recall;
 import io.millrace.it.faults.testbed.Activity;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.workload.AmqpQueue;
@@ -74,7 +75,8 @@ final class Catalog {
             AmqpQueue::new,
             Compaction::new);
 
-    static final List<Factory> OPERATIONS = List.of(MovePartitions::new, Offload::new, BackUp::new, Erase::new);
+    static final List<Factory> OPERATIONS =
+            List.of(MovePartitions::new, Offload::new, Recall::new, BackUp::new, Erase::new);
 
     /** Every second step has one of these faults, so that even a short run has nearly all of them. */
     static final List<Fault> COMMON_FAULTS = List.of(

@@ -6,6 +6,7 @@ import io.millrace.storage.PackId;
 import io.millrace.storage.Rows.Row;
 import io.millrace.storage.StorageException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Version 3 (formats 3) is used only for a block: repository, backup, random bits, position, level, length, last
  * offset − base offset, batches, records, maximum timestamp (zigzag), time of the append (zigzag).
  *
+ * <p>Versions 4 and 5 (formats 4) are versions 2 and 3, followed by the number of steps of {@link AppendTimes} and the steps.
+ *
  * @param partition handle of the partition, an unsigned 32-bit number
  * @param baseOffset of the first batch
  * @param lastOffset last offset of the last batch, ≥ base offset
@@ -34,9 +37,10 @@ import org.jspecify.annotations.Nullable;
  * @param records number of records in the batches; may be 0
  * @param maxTimestamp running maximum in milliseconds, over all records of the partition up to and including these,
  *     so that it never decreases from row to row
- * @param appendedMillis time of the append by the clock of the shard, in milliseconds since the epoch; never
+ * @param appendedMillis time of the last append by the clock of the shard, in milliseconds since the epoch; never
  *     decreases from row to row; {@link #UNKNOWN} if a version without this field wrote the row
  * @param block null: the batches are in the shard log
+ * @param earlier the appends before the last one
  */
 public record ExtentRow(
         int partition,
@@ -50,12 +54,15 @@ public record ExtentRow(
         int records,
         long maxTimestamp,
         long appendedMillis,
-        @Nullable BlockLocation block) {
+        @Nullable BlockLocation block,
+        AppendTimes earlier) {
     public static final long UNKNOWN = -1;
 
     static final int KEY_BYTES = Integer.BYTES + Long.BYTES;
     private static final int VERSION = 2;
     private static final int BLOCK_VERSION = 3;
+    private static final int TIMES_VERSION = 4;
+    private static final int BLOCK_TIMES_VERSION = 5;
     private static final int NO_FILE = -1;
 
     public ExtentRow {
@@ -68,7 +75,7 @@ public record ExtentRow(
                 || (long) position + length + factsLength > Integer.MAX_VALUE
                 || batches <= 0
                 || records < 0
-                || appendedMillis < UNKNOWN) {
+                || appendedMillis < (earlier.isEmpty() ? UNKNOWN : 0)) {
             throw new IllegalArgumentException("Invalid extent of partition " + Integer.toUnsignedString(partition)
                     + ": offsets " + baseOffset + ".." + lastOffset + " at " + file + ":" + position + "+" + length
                     + "+"
@@ -101,7 +108,8 @@ public record ExtentRow(
                 records,
                 maxTimestamp,
                 appendedMillis,
-                null);
+                null,
+                AppendTimes.NONE);
     }
 
     /** Returns a row of batches in the object store. */
@@ -127,7 +135,8 @@ public record ExtentRow(
                 records,
                 maxTimestamp,
                 appendedMillis,
-                location);
+                location,
+                AppendTimes.NONE);
     }
 
     /** Returns a row of one batch with an unknown append time. */
@@ -179,8 +188,8 @@ public record ExtentRow(
         return block == null ? length + factsLength : 0;
     }
 
-    /** Returns a row for the same batches and facts at another location. */
-    ExtentRow at(int newFile, int newPosition) {
+    /** Returns a row for the same batches and facts at another location, which is in the shard log. */
+    public ExtentRow at(int newFile, int newPosition) {
         return new ExtentRow(
                 partition,
                 baseOffset,
@@ -192,7 +201,42 @@ public record ExtentRow(
                 batches,
                 records,
                 maxTimestamp,
-                appendedMillis);
+                appendedMillis,
+                null,
+                earlier);
+    }
+
+    public ExtentRow with(AppendTimes times) {
+        return new ExtentRow(
+                partition,
+                baseOffset,
+                lastOffset,
+                file,
+                position,
+                length,
+                factsLength,
+                batches,
+                records,
+                maxTimestamp,
+                appendedMillis,
+                block,
+                times);
+    }
+
+    /** Returns the appends of the records, newest first. */
+    public List<AppendTimes.Append> appends() {
+        return earlier.appends(baseOffset, new AppendTimes.Append(lastOffset, appendedMillis));
+    }
+
+    /** Returns when the record at an offset was appended. An offset outside the extent counts as its nearest one. */
+    public long appendedMillisAt(long offset) {
+        long millis = appendedMillis;
+        for (AppendTimes.Append append : appends()) {
+            if (append.lastOffset() >= offset) {
+                millis = append.millis();
+            }
+        }
+        return millis;
     }
 
     public byte[] key() {
@@ -201,7 +245,7 @@ public record ExtentRow(
 
     public byte[] value() {
         if (block != null) {
-            return new RowBytes(BLOCK_VERSION, 56)
+            return earlier.endRow(new RowBytes(earlier.isEmpty() ? BLOCK_VERSION : BLOCK_TIMES_VERSION, 56)
                     .unsigned(block.pack().repository())
                     .unsigned(block.pack().backup())
                     .unsigned(block.pack().random())
@@ -212,11 +256,10 @@ public record ExtentRow(
                     .unsigned(batches)
                     .unsigned(records)
                     .signed(maxTimestamp)
-                    .signed(appendedMillis)
-                    .toArray();
+                    .signed(appendedMillis));
         }
         boolean hasTime = appendedMillis != UNKNOWN;
-        RowBytes out = new RowBytes(hasTime ? VERSION : 1, 40)
+        RowBytes out = new RowBytes(!earlier.isEmpty() ? TIMES_VERSION : hasTime ? VERSION : 1, 40)
                 .unsigned(file)
                 .unsigned(position)
                 .unsigned(length)
@@ -225,19 +268,19 @@ public record ExtentRow(
                 .unsigned(batches)
                 .unsigned(records)
                 .signed(maxTimestamp);
-        return (hasTime ? out.unsigned(appendedMillis) : out).toArray();
+        return earlier.endRow(hasTime ? out.unsigned(appendedMillis) : out);
     }
 
     /** Decodes a row. Throws CORRUPT if the bytes are not a valid row, NEWER_FORMAT if the version is unknown. */
     public static ExtentRow of(byte[] key, byte[] value) {
-        RowBytes.Reader in = new RowBytes.Reader("extents", value, BLOCK_VERSION);
+        RowBytes.Reader in = new RowBytes.Reader("extents", value, BLOCK_TIMES_VERSION);
         if (key.length != KEY_BYTES) {
             throw new StorageException(StorageException.Kind.CORRUPT, "Invalid extent key of " + key.length + " bytes");
         }
         ByteBuffer keyBytes = ByteBuffer.wrap(key);
         int partition = keyBytes.getInt();
         long baseOffset = keyBytes.getLong();
-        BlockLocation block = in.version() == BLOCK_VERSION
+        BlockLocation block = in.version() == BLOCK_VERSION || in.version() == BLOCK_TIMES_VERSION
                 ? new BlockLocation(new PackId(in.size(), in.count(), in.unsigned()), in.size(), in.size())
                 : null;
         int file = block == null ? in.size() : NO_FILE;
@@ -249,6 +292,7 @@ public record ExtentRow(
         int records = in.size();
         long maxTimestamp = in.signed();
         long appendedMillis = in.version() == 1 ? UNKNOWN : block == null ? in.count() : in.signed();
+        AppendTimes earlier = in.version() >= TIMES_VERSION ? AppendTimes.read(in) : AppendTimes.NONE;
         in.end();
         try {
             return new ExtentRow(
@@ -263,7 +307,8 @@ public record ExtentRow(
                     records,
                     maxTimestamp,
                     appendedMillis,
-                    block);
+                    block,
+                    earlier);
         } catch (IllegalArgumentException e) {
             throw new StorageException(StorageException.Kind.CORRUPT, "Invalid extent row in the index", e);
         }

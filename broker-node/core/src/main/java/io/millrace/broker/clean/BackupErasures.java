@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.internal.v1.BackupCommand;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ public final class BackupErasures {
     private final MetadataShard metadata;
     private volatile Supplier<Copies> copies =
             () -> new Copies(0, List.of("the object store, for which this broker has no object-store.url"));
+    private volatile BooleanSupplier hasLeftStore = () -> false;
 
     /**
      * The copies of erased records in the object store.
@@ -36,11 +38,16 @@ public final class BackupErasures {
         copies = description;
     }
 
+    /** Sets what shows that the cluster has left its object store, whose objects are then the operator's to delete. */
+    public void omitWhile(BooleanSupplier hasLeft) {
+        hasLeftStore = hasLeft;
+    }
+
     /**
      * Records that the packs written so far may contain erased records of a topic. The next backups replace these packs.
      * To be called when no shard has the records any more.
      *
-     * @return null if the cluster has never had a backup
+     * @return null if the cluster has never had a backup, or has left its object store
      */
     @Nullable
     Copies erased(Topic topic) {
@@ -49,6 +56,6 @@ public final class BackupErasures {
             return null;
         }
         metadata.changeBackups(BackupCommand.newBuilder().setErasedTopic(IdBytes.of(topic.id())));
-        return copies.get();
+        return hasLeftStore.getAsBoolean() ? null : copies.get();
     }
 }

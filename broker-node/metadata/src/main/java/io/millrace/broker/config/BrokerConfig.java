@@ -298,6 +298,7 @@ public record BrokerConfig(
             long segmentBytes,
             long diskReserveBytes,
             long rewriteRate,
+            long recallRate,
             long scrubRate,
             Duration scrubInterval) {
         public Storage {
@@ -305,6 +306,7 @@ public record BrokerConfig(
             Settings.SEGMENT_BYTES.check(segmentBytes);
             Settings.DISK_RESERVE.check(diskReserveBytes);
             Settings.REWRITE_RATE.check(rewriteRate);
+            Settings.RECALL_RATE.check(recallRate);
             Settings.SCRUB_RATE.check(scrubRate);
             Settings.SCRUB_INTERVAL.check(scrubInterval);
         }
@@ -373,7 +375,8 @@ public record BrokerConfig(
             boolean isPlacedByModulo,
             Duration requestTimeout,
             Duration retentionTime,
-            long retentionBytes) {
+            long retentionBytes,
+            boolean offloads) {
         public Defaults {
             Settings.DEFAULT_PARTITIONS.check(partitions);
             Settings.REQUEST_TIMEOUT.check(requestTimeout);

@@ -189,6 +189,7 @@ public final class ConfigLoader {
                         value(Settings.SEGMENT_BYTES),
                         value(Settings.DISK_RESERVE),
                         value(Settings.REWRITE_RATE),
+                        value(Settings.RECALL_RATE),
                         value(Settings.SCRUB_RATE),
                         value(Settings.SCRUB_INTERVAL)),
                 new BackupConfig(
@@ -221,7 +222,8 @@ public final class ConfigLoader {
                         value(Settings.DEFAULT_PLACEMENT) == Settings.DefaultPlacement.MODULO,
                         value(Settings.REQUEST_TIMEOUT),
                         value(Settings.RETENTION_TIME),
-                        value(Settings.RETENTION_BYTES)),
+                        value(Settings.RETENTION_BYTES),
+                        value(Settings.DEFAULT_OFFLOAD) == Settings.Offload.ON),
                 kafka(),
                 amqp(),
                 new BrokerConfig.Tls(

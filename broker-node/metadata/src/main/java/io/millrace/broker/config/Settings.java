@@ -154,6 +154,12 @@ public final class Settings {
             16 * GIB,
             "32MiB",
             "Maximum total rate, in bytes per second, at which the broker rewrites fragmented or mostly obsolete segment files to reclaim disk space.");
+    public static final Setting<Long> RECALL_RATE = Setting.bytes(
+            "storage.recall-rate",
+            64 * KIB,
+            16 * GIB,
+            "32MiB",
+            "Maximum total rate, in bytes per second, at which the broker recalls records from the object store for the shards that it leads.");
     public static final Setting<Long> SCRUB_RATE = Setting.bytes(
             "storage.scrub-rate",
             0,
@@ -290,6 +296,12 @@ public final class Settings {
             "0",
             "Default for the topic setting retention.bytes: the size of a partition above which its oldest"
                     + " records are deleted. 0 means no size limit. Use the same value on all brokers.");
+    public static final Setting<Offload> DEFAULT_OFFLOAD = Setting.choice(
+            "defaults.offload",
+            Offload.class,
+            "on",
+            "Default for the topic setting offload. With off, records are backed up but stay on the local disks, and"
+                    + " offloaded or restored records are recalled. Use the same value on all brokers.");
     public static final Setting<Integer> KAFKA_PORT = Setting.number(
             "kafka.port",
             -1,
@@ -603,6 +615,7 @@ public final class Settings {
             SEGMENT_BYTES,
             DISK_RESERVE,
             REWRITE_RATE,
+            RECALL_RATE,
             SCRUB_RATE,
             SCRUB_INTERVAL,
             OBJECT_STORE_URL,
@@ -636,6 +649,7 @@ public final class Settings {
             REQUEST_TIMEOUT,
             RETENTION_TIME,
             RETENTION_BYTES,
+            DEFAULT_OFFLOAD,
             KAFKA_PORT,
             KAFKA_HOST,
             KAFKA_ADVERTISED_HOST,
@@ -674,6 +688,12 @@ public final class Settings {
             AUDIT_FILE,
             AUDIT_FILE_BYTES,
             STOP_GRACE);
+
+    /** The values of {@code defaults.offload}. */
+    public enum Offload {
+        ON,
+        OFF
+    }
 
     /** The values of {@code defaults.placement}. */
     public enum DefaultPlacement {

@@ -36,7 +36,8 @@ final class ConfigLoaderTest {
                                 List.of(), false, Duration.ofSeconds(3), "127.0.0.1", "", 7072, 7073, 7074),
                         new BrokerConfig.Copies(
                                 Duration.ofSeconds(15), 200_000, 2L << 30, 64L << 20, Duration.ofMinutes(5), 80),
-                        new BrokerConfig.Storage(2, 256L << 20, 1L << 30, 32L << 20, 8L << 20, Duration.ofDays(1)),
+                        new BrokerConfig.Storage(
+                                2, 256L << 20, 1L << 30, 32L << 20, 32L << 20, 8L << 20, Duration.ofDays(1)),
                         new BackupConfig(null, null, Duration.ofMinutes(1), Duration.ofDays(7), Duration.ofHours(1)),
                         null,
                         new BrokerConfig.Limits(
@@ -54,7 +55,7 @@ final class ConfigLoaderTest {
                                 Duration.ofDays(7),
                                 Duration.ofHours(1),
                                 Duration.ofSeconds(30)),
-                        new BrokerConfig.Defaults(4, 1, false, Duration.ofSeconds(30), Duration.ZERO, 0),
+                        new BrokerConfig.Defaults(4, 1, false, Duration.ofSeconds(30), Duration.ZERO, 0, true),
                         new BrokerConfig.Kafka(
                                 ProtocolPort.usual(9092),
                                 "127.0.0.1",

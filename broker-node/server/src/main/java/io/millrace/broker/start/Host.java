@@ -116,7 +116,8 @@ public record Host(
                         config.limits().maxBatchBytes(),
                         TopicRetention.defaults(
                                 config.defaults().retentionTime(),
-                                config.defaults().retentionBytes())));
+                                config.defaults().retentionBytes()),
+                        config.defaults().offloads()));
     }
 
     private static DataDirectory openDirectory(BrokerConfig config, Environment environment) {

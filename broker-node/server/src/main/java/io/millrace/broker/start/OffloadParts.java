@@ -1,20 +1,29 @@
 package io.millrace.broker.start;
 
+import com.google.common.base.Suppliers;
 import com.google.common.collect.Comparators;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.host.OpenShards;
+import io.millrace.broker.host.RatePace;
 import io.millrace.broker.ops.Metrics;
+import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.periodic.TaskFailures;
+import io.millrace.internal.v1.CountOffloadedResponse;
 import io.millrace.tiered.read.BlockVerification;
+import io.millrace.tiered.read.ClusterOffloads;
 import io.millrace.tiered.read.DiskExcess;
 import io.millrace.tiered.read.ErasedCopies;
 import io.millrace.tiered.read.Evictor;
+import io.millrace.tiered.read.LedOffloads;
+import io.millrace.tiered.read.Recaller;
 import io.millrace.tiered.read.RemoteReadBuffer;
 import io.millrace.tiered.read.StoredBlocks;
 import io.millrace.tiered.repository.Repositories;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
 
-/** The step that lets a broker with an object store offload records, and read, verify and erase them there. */
+/** The step that lets a broker with an object store offload and recall records, and read, verify and erase them there. */
 final class OffloadParts {
     private OffloadParts() {}
 
@@ -40,11 +49,18 @@ final class OffloadParts {
                 core.appends().space()::usable,
                 host.config().storage().diskReserveBytes());
         TaskFailures failures = host.scheduler().failures("offloading");
-        Evictor evictor =
-                new Evictor(host.view()::image, repositories::isUsable, blocks, disks::of, failures, host.nanos());
+        Evictor evictor = new Evictor(
+                host.view()::image,
+                host.topicConfigs(),
+                repositories::isUsable,
+                blocks,
+                disks::of,
+                failures,
+                host.nanos());
         Duration interval =
                 Comparators.min(Evictor.INTERVAL, host.config().backup().interval());
         host.newTasks("offload tasks").every(failures.task(), interval, () -> evictor.run(shards.shards()));
+        startRecall(host, role, blocks, disks);
 
         Metrics metrics = host.metrics();
         metrics.counter("millrace.offload.evicted.bytes", "Bytes offloaded as a leader", evictor::evictedBytes);
@@ -55,5 +71,56 @@ final class OffloadParts {
                 "millrace.object.store.damaged.blocks",
                 "How often a block was found missing or damaged in the object store",
                 () -> buffer.damagedBlocks() + verification.damagedBlocks() + evictor.droppedBlocks());
+    }
+
+    /** A broker without an object store still has to know whether the cluster needs one. */
+    static void startWithoutStore(Host host, ClusterRole role, CoreParts built, ClusterOffloads offloads) {
+        new LedOffloads(
+                        role.own().shards()::shards,
+                        host.view()::image,
+                        host.topicConfigs(),
+                        shard -> "Broker " + host.brokerId() + " has no object-store.url.")
+                .register(role.leaders().handlers());
+        built.core()
+                .erasures()
+                .backups()
+                .omitWhile(() -> offloads.needForStore(offloads.status()).isEmpty());
+    }
+
+    private static void startRecall(Host host, ClusterRole role, StoredBlocks blocks, DiskExcess disks) {
+        OpenShards shards = role.own().shards();
+        RatePace pace = new RatePace(host.config().storage().recallRate(), host.nanos());
+        TaskFailures failures = host.scheduler().failures("recall");
+        Recaller recaller = new Recaller(new Recaller.Services(
+                host.view()::image, host.topicConfigs(), blocks, disks, pace, failures, host.nanos()));
+        PeriodicTasks tasks = host.newTasks("recall tasks");
+        host.parts().<AutoCloseable>add("recall rate", pace::stop);
+        tasks.every(failures.task(), Recaller.INTERVAL, () -> recaller.run(shards::shards, tasks::isStopped));
+        LedOffloads led = new LedOffloads(shards::shards, host.view()::image, host.topicConfigs(), recaller::obstacle);
+        led.register(role.leaders().handlers());
+
+        // The gauges of one scrape share a count.
+        Supplier<List<CountOffloadedResponse.Shard>> counts =
+                Suppliers.memoizeWithExpiration(led::count, Duration.ofSeconds(1));
+        Metrics metrics = host.metrics();
+        metrics.counter("millrace.offload.recalled.bytes", "Bytes recalled as a leader", recaller::recalledBytes);
+        metrics.gauge(
+                "millrace.offload.bytes",
+                "Offloaded bytes of the shards that this broker leads",
+                () -> counts.get().stream()
+                        .mapToDouble(shard -> shard.getOffloadedBytes())
+                        .sum());
+        metrics.gauge(
+                "millrace.offload.recall.remaining.bytes",
+                "Offloaded bytes that this broker still has to recall",
+                () -> counts.get().stream()
+                        .mapToDouble(shard -> shard.getRecallBytes())
+                        .sum());
+        metrics.gauge(
+                "millrace.offload.recall.waiting.shards",
+                "Shards in which this broker cannot recall some records now",
+                () -> counts.get().stream()
+                        .filter(shard -> !shard.getRecallObstacle().isEmpty())
+                        .count());
     }
 }

@@ -67,7 +67,8 @@ record BlockReadBack(StoredBlocks store, Shard shard) {
     }
 
     /** The checksum of a batch does not cover its leader epoch, so that is compared with the index. */
-    private @Nullable Damage damage(ExtentRow block, Content content) {
+    @Nullable
+    Damage damage(ExtentRow block, Content content) {
         ByteBuffer bytes = content.bytes();
         if (bytes == null || content.damage() != null) {
             return content.damage();

@@ -1,17 +1,22 @@
 package io.millrace.tiered.read;
 
 import io.millrace.broker.leader.LeaderClient;
+import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.DiskExcessRequest;
 import io.millrace.internal.v1.DiskExcessResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 
-/** Finds out how many bytes a broker has to free because its disk is nearly full. Thread safe. */
+/** Finds out how many bytes a broker has to free because its disk is nearly full, or can take in a recall. Thread safe. */
 public record DiskExcess(LeaderClient leaders, IntPredicate isReachable, LongSupplier nanos) {
     private static final int FULL_PERCENT = 85;
+    /** A recall stops well before evictions begin, so that it does not displace the records of other topics. */
+    private static final int RECALL_PERCENT = 80;
+
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     /**
@@ -21,27 +26,51 @@ public record DiskExcess(LeaderClient leaders, IntPredicate isReachable, LongSup
      */
     public void register(LongSupplier totalBytes, LongSupplier usableBytes, long reserveBytes) {
         leaders.handlers().register(PeerServiceGrpc.getDiskExcessMethod(), (request, deadline) -> {
-            long keptFree = Math.max(totalBytes.getAsLong() / 100 * (100 - FULL_PERCENT), 2 * reserveBytes);
+            long percent = totalBytes.getAsLong() / 100;
+            long usable = usableBytes.getAsLong();
+            long keptFree = Math.max(percent * (100 - FULL_PERCENT), 2 * reserveBytes);
+            long keptFreeByRecall = Math.max(percent * (100 - RECALL_PERCENT), 3 * reserveBytes);
             return DiskExcessResponse.newBuilder()
-                    .setBytes(Math.max(0, keptFree - usableBytes.getAsLong()))
+                    .setBytes(Math.max(0, keptFree - usable))
+                    .setRoomBytes(Math.max(0, usable - keptFreeByRecall))
                     .build();
         });
     }
 
     /** Returns 0 if the disk has room, or if the broker does not respond. Blocks. */
     public long of(int broker) {
+        return query(broker).map(DiskExcessResponse::getBytes).orElse(0L);
+    }
+
+    /** Returns how many bytes may be recalled to a broker. Throws the reason if these are too few, or unknown. Blocks. */
+    long requireRoom(int broker, long neededBytes) {
+        long room = query(broker)
+                .orElseThrow(() -> Faults.unavailable(
+                        "broker/" + broker,
+                        "Broker " + broker
+                                + " does not report its free disk space. Start it, or remove it from the cluster."))
+                .getRoomBytes();
+        if (room < neededBytes) {
+            throw Faults.unavailable(
+                    "broker/" + broker,
+                    "The disk of broker " + broker + " would be over " + RECALL_PERCENT
+                            + " % full, or have less than three times storage.disk-reserve free. Free or add disk space.");
+        }
+        return room;
+    }
+
+    private Optional<DiskExcessResponse> query(int broker) {
         if (!isReachable.test(broker)) {
-            return 0;
+            return Optional.empty();
         }
         try {
-            return leaders.callBroker(
-                            broker,
-                            PeerServiceGrpc.getDiskExcessMethod(),
-                            DiskExcessRequest.getDefaultInstance(),
-                            nanos.getAsLong() + TIMEOUT.toNanos())
-                    .getBytes();
+            return Optional.of(leaders.callBroker(
+                    broker,
+                    PeerServiceGrpc.getDiskExcessMethod(),
+                    DiskExcessRequest.getDefaultInstance(),
+                    nanos.getAsLong() + TIMEOUT.toNanos()));
         } catch (FaultException e) {
-            return 0;
+            return Optional.empty();
         }
     }
 }

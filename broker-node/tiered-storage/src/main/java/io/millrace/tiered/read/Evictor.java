@@ -4,6 +4,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicConfig.Tiering;
+import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.periodic.TaskFailures;
 import io.millrace.replication.reassignment.Rewrites;
 import io.millrace.replication.shard.Shard;
@@ -54,6 +55,7 @@ public final class Evictor {
     private static final int BLOCKS_AT_ONCE = 10_000;
 
     private final Supplier<ClusterImage> image;
+    private final TopicConfigs configs;
     private final BooleanSupplier isUsable;
     private final StoredBlocks store;
     private final IntToLongFunction excessBytes;
@@ -69,12 +71,14 @@ public final class Evictor {
      */
     public Evictor(
             Supplier<ClusterImage> image,
+            TopicConfigs configs,
             BooleanSupplier isUsable,
             StoredBlocks store,
             IntToLongFunction excessBytes,
             TaskFailures failures,
             LongSupplier nanos) {
         this.image = image;
+        this.configs = configs;
         this.isUsable = isUsable;
         this.store = store;
         this.excessBytes = excessBytes;
@@ -111,6 +115,11 @@ public final class Evictor {
     private Tiering settings(UUID id) {
         Topic topic = image.get().topic(id);
         return Tiering.effective(topic == null ? Map.of() : topic.config());
+    }
+
+    private boolean offloads(UUID id) {
+        Topic topic = image.get().topic(id);
+        return topic != null && configs.of(topic).offloads();
     }
 
     private static boolean hasLimit(Tiering settings) {
@@ -173,7 +182,7 @@ public final class Evictor {
                         .read(rows -> Evictions.oldest(
                                 rows,
                                 shard.table()
-                                        .written(topic -> true)
+                                        .written(Evictor.this::offloads)
                                         .map(partition -> withoutExpired(rows, partition))
                                         .toList(),
                                 wanted,
@@ -210,7 +219,7 @@ public final class Evictor {
         private List<ExtentRow> beyondRetention() {
             if (!round.hasNext()) {
                 round = shard.table()
-                        .written(topic -> hasLimit(settings(topic)))
+                        .written(topic -> offloads(topic) && hasLimit(settings(topic)))
                         .iterator();
             }
             return !round.hasNext() ? List.of() : shard.blockIndex().read(this::beyondRetention);
@@ -262,13 +271,23 @@ public final class Evictor {
                     break;
                 }
                 drop(ofPack.stream().filter(block -> !intact.contains(block)).toList());
-                bytes += deleteLocalBytes(
-                        ofPack.stream().filter(intact::contains).toList());
+                bytes += deleteLocalBytes(ofPack.stream()
+                        .filter(intact::contains)
+                        .filter(this::mayLeave)
+                        .toList());
                 if (hasPassed(deadline)) {
                     break;
                 }
             }
             return bytes;
+        }
+
+        /** The topic's setting may have changed while the block was read back. */
+        private boolean mayLeave(ExtentRow block) {
+            return shard.blockIndex().read(rows -> {
+                Partition partition = PartitionRow.get(rows, block.partition());
+                return partition != null && offloads(partition.id().topic());
+            });
         }
 
         private long deleteLocalBytes(List<ExtentRow> stored) {

@@ -2,6 +2,7 @@ package io.millrace.tiered.upload;
 
 import com.google.common.base.Suppliers;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicConfig;
@@ -10,7 +11,9 @@ import io.millrace.common.Faults;
 import io.millrace.internal.v1.StartBackupRequest;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.tier.BlockPlan;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.repository.Repositories;
 import java.util.Set;
@@ -18,6 +21,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** One backup on one broker: what the uploads of its shards share. Thread safe. */
@@ -68,6 +72,29 @@ final class Run {
     /** Returns the repository to write to. The first call checks that it exists. */
     Repository repository() {
         return repository.get();
+    }
+
+    /** Returns the numbers of the cluster's other repositories that do not exist in the object store. */
+    Set<Integer> absentRepositories() {
+        return IntStream.rangeClosed(1, image().backups().repositories().size())
+                .filter(number -> number != repositoryNumber() && isAbsent(number))
+                .boxed()
+                .collect(Collectors.toSet());
+    }
+
+    /** A repository that cannot be checked must not stop the backups. */
+    private boolean isAbsent(int number) {
+        var unused = repository();
+        try {
+            return !repositories.get(number).exists();
+        } catch (ObjectStoreException e) {
+            return false;
+        }
+    }
+
+    /** Returns a plan whose block the cluster's formats allow. */
+    BlockPlan inFormats(BlockPlan plan) {
+        return image().formats() >= Formats.FOURTH ? plan : plan.withoutEarlierTimes();
     }
 
     boolean wantsFullSnapshots() {

@@ -38,6 +38,10 @@ final class ShardUploader {
     @GuardedBy("this")
     private long lastBackup;
 
+    /** The repository of the last backup that has checked for {@link AbsentRepositories}. */
+    @GuardedBy("this")
+    private int checkedRepository;
+
     @GuardedBy("this")
     private @Nullable Full full;
 
@@ -82,6 +86,11 @@ final class ShardUploader {
             throw Faults.failed(ErrorCode.FENCED, Repositories.RESOURCE, "A later backup has begun.");
         }
         lastBackup = run.number();
+        if (checkedRepository != run.repositoryNumber() && AbsentRepositories.dropBlocks(run, shard, snapshot)) {
+            // The snapshot counts as missed, so the coordinator takes another one at once.
+            return new Uploaded(AwaitBackupResponse.Shard.getDefaultInstance(), List.of());
+        }
+        checkedRepository = run.repositoryNumber();
         Map<Integer, List<ExtentRow>> blocks = new HashMap<>();
         List<Partition> extended = uploadRecords(run, snapshot, blocks);
         AwaitBackupResponse.Shard.Builder report = AwaitBackupResponse.Shard.newBuilder()

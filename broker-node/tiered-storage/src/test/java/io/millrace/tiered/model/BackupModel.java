@@ -8,6 +8,7 @@ import io.millrace.replication.ReadBatches;
 import io.millrace.replication.ShardRig;
 import io.millrace.replication.TestBatches;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.shard.ShardBlocks.Downloaded;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
@@ -103,6 +104,7 @@ final class BackupModel {
     private boolean isMoving;
     private int restorePoints;
     private int moves;
+    private int recalls;
     private int blockChanges;
 
     private record Place(PartitionId partition, long offset) {}
@@ -111,6 +113,7 @@ final class BackupModel {
     record Progress(
             int restorePoints,
             int moves,
+            int recalls,
             int blockChanges,
             int deletedPacks,
             int failedRequests,
@@ -182,6 +185,7 @@ final class BackupModel {
         return new Progress(
                 restorePoints,
                 moves,
+                recalls,
                 blockChanges,
                 cluster.deletedPacks,
                 store.failedRequests,
@@ -293,12 +297,27 @@ final class BackupModel {
             erase(owner, partition);
         } else if (choice < 20) {
             transact(id);
+        } else if (choice > 26) {
+            recall(owner, partition);
         } else {
             List<ExtentRow> some = uploaded(owner, partition).stream()
                     .filter(block -> random.nextInt(4) > 0)
                     .toList();
             inOrder(List.of(() -> send(owner, choice == 20 ? new DropBlocks(some) : new EvictBlocks(some))));
         }
+    }
+
+    /** Downloads some offloaded blocks, and proposes them some time later. */
+    private void recall(Node node, Partition partition) {
+        List<Downloaded> some = node.shard().blockIndex().read(rows -> BlockRows.offloaded(rows, partition)).stream()
+                .filter(block -> random.nextInt(4) > 0
+                        && store.packs.packs.containsKey(block.location().pack()))
+                .map(block -> new Downloaded(block, store.packs.bytes(block)))
+                .toList();
+        inOrder(List.of(() -> {
+            var unused =
+                    node.shard().blockCommands().proposeRecall(some).thenAccept(result -> recalls += result.changed());
+        }));
     }
 
     private static void send(Node node, ShardCommand<?> command) {

@@ -21,6 +21,7 @@ class BackupModelTest {
         List<Progress> runs = LongStream.range(0, 20).mapToObj(BackupModel::run).toList();
         assertThat(runs.stream().mapToInt(Progress::restorePoints).sum()).isGreaterThan(20);
         assertThat(runs.stream().mapToInt(Progress::moves).sum()).isGreaterThan(5);
+        assertThat(runs.stream().mapToInt(Progress::recalls).sum()).isGreaterThan(20);
         assertThat(runs.stream().mapToInt(Progress::blockChanges).sum()).isGreaterThan(500);
         assertThat(runs.stream().mapToInt(Progress::deletedPacks).sum()).isGreaterThan(20);
         assertThat(runs.stream().mapToInt(Progress::failedRequests).sum()).isGreaterThan(100);

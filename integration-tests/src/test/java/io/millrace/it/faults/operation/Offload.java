@@ -29,6 +29,8 @@ public final class Offload extends Operation {
 
     @Override
     public String verify() {
+        // Recall may have left the offloading off.
+        testbed.client().admin().alterTopicConfig(stream(), Map.of(), List.of("offload"));
         long bytes = eventually("records are offloaded")
                 .until(
                         () -> testbed.client().admin().describeTopic(stream()).partitions().stream()

@@ -70,9 +70,10 @@ public final class Erasure {
         if (block == null) {
             return true;
         }
-        if (shard.blockIndex().isUploaded(block)) {
-            return shard.blockCommands().drop(List.of(block)) > 0;
+        if (shard.blockIndex().isUploaded(block) && shard.blockCommands().drop(List.of(block)) == 0) {
+            return false;
         }
+        // An uploaded block is swept too, because a recall may have brought its trimmed records back.
         long end = block.lastOffset() + 1;
         return step(shard.batches(), partition, target, block.baseOffset(), end, bytes -> true)
                         .next()

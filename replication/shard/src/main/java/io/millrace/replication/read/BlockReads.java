@@ -63,7 +63,7 @@ public record BlockReads(GroupReads.Source source) {
     }
 
     public boolean isOffloaded(ExtentRow block) {
-        return read(rows -> block.equals(ExtentRows.locate(rows, block.partition(), block.baseOffset())));
+        return read(rows -> BlockRows.isOffloaded(rows, block));
     }
 
     /** Returns the uploaded or offloaded block that begins below the log start, and so may contain trimmed records. */

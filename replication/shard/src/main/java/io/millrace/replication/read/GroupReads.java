@@ -134,18 +134,18 @@ public record GroupReads(Source source, QueueReads.Source partitions, LogStarts 
         long next = Math.max(position.offset(), partition.logStart());
         PartitionStatus status = PartitionTable.status(partition);
         ExtentRow extent = next >= status.backlogEnd() ? null : ExtentRows.locate(rows, partition.handle(), next);
-        return new GroupStanding(status, position, extent == null ? -1 : stored(extent));
+        return new GroupStanding(status, position, extent == null ? -1 : stored(extent, next));
     }
 
     /**
-     * Returns when an extent was stored here. Imported records are older, but have waited for the group only since
+     * Returns when a record was stored here. Imported records are older, but have waited for the group only since
      * then.
      */
-    private long stored(ExtentRow extent) {
+    private long stored(ExtentRow extent, long offset) {
         return extent.appendedMillis() == ExtentRow.UNKNOWN
                 ? extent.maxTimestamp()
                 : TimeUnit.MICROSECONDS.toMillis(
-                        dates.applyAsLong(TimeUnit.MILLISECONDS.toMicros(extent.appendedMillis())));
+                        dates.applyAsLong(TimeUnit.MILLISECONDS.toMicros(extent.appendedMillisAt(offset))));
     }
 
     /** Returns the rows, unless the group's slot is fenced. */

@@ -233,7 +233,7 @@ public final class LogStarts {
                 ? kept.millis()
                 : Math.max(kept.millis(), kept.ofUnconsumed().millis());
         return new RetentionOutlook(
-                dateMillis(appended),
+                dateMillis(Math.max(0, first.appendedMillisAt(start))),
                 appended == 0 || limit == Retention.UNLIMITED ? 0 : dateMillis(appended + limit),
                 pins.stream()
                         .sorted(Comparator.comparingLong(Pin::offset))

@@ -12,6 +12,7 @@ import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.queue.UnfinishedMessages;
 import io.millrace.storage.Rows;
+import io.millrace.storage.index.AppendTimes;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.ArrayList;
@@ -67,12 +68,17 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
         return source.read(partition, (rows, handle) -> ExtentRows.locate(rows, handle, offset));
     }
 
-    /** Returns the append times of the extents that overlap [from, to), in shard time, by their base offsets. */
+    /** Returns the append times of the extents that overlap [from, to), in shard time, by the first offset of each append. */
     public NavigableMap<Long, Long> appendMillis(PartitionId partition, long from, long to) {
         NavigableMap<Long, Long> times = new TreeMap<>();
         Boolean unused = source.read(partition, (rows, handle) -> {
             ExtentRows.scan(rows, handle, from, extent -> {
-                times.put(extent.baseOffset(), extent.appendedMillis());
+                List<AppendTimes.Append> appends = extent.appends();
+                long first = extent.baseOffset();
+                for (int i = appends.size() - 1; i >= 0; i--) {
+                    times.put(first, appends.get(i).millis());
+                    first = appends.get(i).lastOffset() + 1;
+                }
                 return extent.lastOffset() + 1 < to;
             });
             return true;

@@ -71,14 +71,14 @@ final class ImportDraft {
         batches.add(bytes);
         batchBytes += extent.length();
         historyBytes += isHistory ? extent.length() : 0;
-        size += ITEM_BYTES + extent.length();
+        size += ITEM_BYTES + extent.earlier().bytes() + extent.length();
         items++;
     }
 
     /** Adds an extent whose bytes stay in the object store. */
     void addOffloaded(ImportStep.Log.Builder log, ExtentRow extent) {
         log.addExtents(describe(extent).setLocation(BlockMessages.encode(extent.location())));
-        size += 2 * ITEM_BYTES;
+        size += 2 * ITEM_BYTES + extent.earlier().bytes();
         items++;
     }
 
@@ -90,7 +90,8 @@ final class ImportDraft {
                 .setBatches(extent.batches())
                 .setRecords(extent.records())
                 .setMaxTimestamp(extent.maxTimestamp())
-                .setAppendedMillis(extent.appendedMillis());
+                .setAppendedMillis(extent.appendedMillis())
+                .addAllEarlierAppends(extent.earlier().numbers());
     }
 
     /** Omits leases that are too large. The target then waits for their end. */

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.TestBatches;
+import io.millrace.replication.shard.ShardBlocks.Downloaded;
 import io.millrace.replication.shard.ShardSnapshot;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.NewBatch;
@@ -16,6 +17,7 @@ import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.ShardCommand.CreatePartitions;
 import io.millrace.replication.state.ShardCommand.DropPartitions;
 import io.millrace.replication.state.ShardCommand.NewPartition;
+import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.ShardCommand.PartitionsDropped;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.TransactionTag;
@@ -23,10 +25,12 @@ import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.codec.HeaderCodec;
 import io.millrace.replication.state.command.CommandTypes;
 import io.millrace.replication.state.expiry.Expiry;
+import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.row.BlockRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.RowBytes;
 import io.millrace.replication.state.row.TiersRow;
+import io.millrace.replication.state.snapshot.BlockEntries;
 import io.millrace.replication.state.tier.BlockPlan;
 import io.millrace.replication.state.tier.BlockPlans;
 import io.millrace.replication.state.tier.Evictions;
@@ -56,8 +60,10 @@ import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -169,6 +175,169 @@ class BlocksTest {
         assertThat(evict(blocks())).as("a repetition").isZero();
         append("d");
         assertThat(values()).containsExactly("a", "b", "c", "d");
+    }
+
+    private void createQueue() {
+        rig.execute(new OnQueue(P0, new UUID(7, 7), new QueueChange.Attach(true)));
+    }
+
+    private SteppedShard move() {
+        SteppedShard target = shard(2);
+        ModelReassignment move = new ModelReassignment(7, List.of(P0), rig, target, () -> {});
+        while (move.step()) {
+            rig.drain();
+            target.drain();
+        }
+        return target;
+    }
+
+    private List<Downloaded> download() {
+        return read(BlockRows::offloaded).stream()
+                .map(block -> new Downloaded(block, store.bytes(block)))
+                .toList();
+    }
+
+    private int recall(List<Downloaded> blocks) {
+        return rig.immediately(() -> rig.shard.blockCommands().recall(blocks));
+    }
+
+    private void appendEvery(Duration interval, int count) {
+        for (int i = 0; i < count; i++) {
+            append("k" + rig.status(P0).logEnd());
+            time.advance(interval);
+        }
+    }
+
+    /** Returns the append time of each offset, as a queue sees it. */
+    private static List<Long> appendTimes(SteppedShard on) {
+        long end = on.status(P0).logEnd();
+        var times = on.shard.queues().appendMillis(P0, 0, end);
+        return LongStream.range(0, end)
+                .mapToObj(offset ->
+                        Objects.requireNonNull(times.floorEntry(offset)).getValue())
+                .toList();
+    }
+
+    @Test
+    void aRecalledBlockIsLocalAndNotUploadedAgain() {
+        backUp("a", "b");
+        backUp("c");
+        List<ExtentRow> uploaded = blocks();
+        evict(uploaded);
+        rig.execute(new TrimPartition(P0, 1));
+        List<Downloaded> downloaded = download();
+
+        assertThat(recall(downloaded)).isEqualTo(2);
+
+        store.packs.clear();
+        assertThat(values()).containsExactly("b", "c");
+        assertThat(blocks()).isEqualTo(uploaded);
+        assertThat(upload()).isEmpty();
+        assertThat(recall(downloaded)).as("a repetition").isZero();
+        checkRows();
+        assertThat(evict(uploaded)).isEqualTo(2);
+        assertThat(rig.index.liveBytes()).isEmpty();
+    }
+
+    @Test
+    void aRecallWritesNoRecordThatWasErasedSinceTheDownload() {
+        backUp("a", "b");
+        backUp("c");
+        evict(blocks());
+        List<Downloaded> downloaded = download();
+        rig.erase(P0, "a");
+
+        assertThat(recall(downloaded)).isOne();
+
+        var entry = rig.index.applied();
+        assertThat(rig.bytes(Objects.requireNonNull(rig.shard.machine().payload(entry.term(), entry.raftIndex()))))
+                .isEqualTo(downloaded.get(1).bytes());
+        assertThat(values()).containsExactly("b", "c");
+    }
+
+    @Test
+    void aRecallThatATrimOvertakesSkipsTheTrimmedBlock() {
+        backUp("a");
+        backUp("b");
+        evict(blocks());
+        var unused = rig.shard.execute(new TrimPartition(P0, 1), 0);
+        var result = rig.shard.blockCommands().proposeRecall(download());
+        rig.drain();
+
+        assertThat(result.join().changed()).isOne();
+        assertThat(values()).containsExactly("b");
+    }
+
+    @Test
+    void appendTimesSurviveEveryChangeOfABlock() {
+        createQueue();
+        for (int i = 0; i < 16; i++) {
+            appendEvery(Duration.ofMillis(7), 3);
+            commit(upload());
+        }
+        List<Long> times = appendTimes(rig);
+        assertThat(times).doesNotHaveDuplicates();
+
+        evict(blocks());
+        assertThat(merge(ANY_SPAN)).isOne();
+        assertThat(appendTimes(rig)).isEqualTo(times);
+        assertThat(recall(download())).isOne();
+        rig.erase(P0, "k5");
+        assertThat(appendTimes(rig)).isEqualTo(times);
+        commit(upload());
+        assertThat(evict(blocks())).isOne();
+        assertThat(BlockEntries.row(1, BlockEntries.entry(blocks().get(0)))).isEqualTo(blocks().get(0));
+        rig.erase(P0, "k47");
+        assertThat(appendTimes(move()).subList(0, 47)).isEqualTo(times.subList(0, 47));
+    }
+
+    @Test
+    void theTimesOfAQueueAreAtMostASecondLateAndThoseOfOtherTopicsAreFew() {
+        appendEvery(Duration.ofMillis(700), 2_000);
+        List<Long> exact = appendTimes(rig);
+        ExtentRow coarse = upload().get(0).block();
+        assertThat(coarse.appends()).hasSizeBetween(4, 8);
+        createQueue();
+
+        assertThat(commit(upload())).isEqualTo(2);
+        evict(blocks());
+
+        List<Long> kept = appendTimes(rig);
+        for (int i = 0; i < exact.size(); i++) {
+            assertThat(kept.get(i) - exact.get(i)).isBetween(0L, 1_023L);
+            assertThat(coarse.appendedMillisAt(i)).isGreaterThanOrEqualTo(exact.get(i));
+        }
+        assertThat(evict(Collections.nCopies(TieringCommand.MAX_BLOCKS, blocks().get(0))))
+                .as("more times than one entry holds")
+                .isZero();
+    }
+
+    @Test
+    void formats3GetNoEarlierTimes() {
+        appendEvery(Duration.ofSeconds(1), 3);
+        commit(upload((rows, partition) ->
+                List.of(MemoryPacks.plans(rows, partition, ANY_SPAN).get(0).withoutEarlierTimes())));
+        assertThat(blocks().get(0).value()[0]).isEqualTo((byte) 3);
+
+        append("k1");
+        rig.compact(P0);
+        assertThat(rows(Family.EXTENTS, "")).singleElement().asString().contains(" 02");
+    }
+
+    @Test
+    void bytesOfFormats4AreThoseOfTheGoldenFile() throws IOException {
+        appendEvery(Duration.ofMillis(300), 3);
+        commit(upload());
+        evict(blocks());
+        recall(download());
+        EntryHeader header = new EntryHeader(9, List.of(), List.of(new TieringCommand.RecallBlocks(blocks())));
+        assertThat(HeaderCodec.decode(HeaderCodec.encode(header))).isEqualTo(header);
+        List<String> lines = new ArrayList<>(List.of(
+                "entry " + HEX.formatHex(HeaderCodec.encode(header)),
+                "snapshot " + HEX.formatHex(BlockEntries.entry(blocks().get(0)).toByteArray())));
+        lines.addAll(rows(Family.EXTENTS, ""));
+        lines.addAll(rows(Family.PARTITIONS, "B"));
+        assertGolden(GOLDEN.resolveSibling("blocks-4.txt"), lines);
     }
 
     @Test
@@ -407,12 +576,8 @@ class BlocksTest {
         backUp("b");
         evict(blocks().subList(0, 1));
         append("c");
-        SteppedShard target = shard(2);
-        ModelReassignment move = new ModelReassignment(7, List.of(P0), rig, target, () -> {});
-        while (move.step()) {
-            rig.drain();
-            target.drain();
-        }
+        SteppedShard target = move();
+
         assertThat(store.reads).isZero();
         assertThat(rows(Family.PARTITIONS, "B")).isEmpty();
         assertThat(rows(Family.PARTITIONS, "T")).isEmpty();
@@ -456,10 +621,14 @@ class BlocksTest {
         lines.addAll(rows(Family.PARTITIONS, "B"));
         lines.addAll(rows(Family.PARTITIONS, "T"));
         lines.addAll(rows(Family.META, "state.backup"));
+        assertGolden(GOLDEN, lines);
+    }
+
+    private static void assertGolden(Path file, List<String> lines) throws IOException {
         if (Boolean.getBoolean("millrace.rewrite")) {
-            Files.write(GOLDEN, lines);
+            Files.write(file, lines);
         }
-        assertThat(lines).isEqualTo(Files.readAllLines(GOLDEN));
+        assertThat(lines).isEqualTo(Files.readAllLines(file));
     }
 
     private List<String> rows(Family family, String prefix) {

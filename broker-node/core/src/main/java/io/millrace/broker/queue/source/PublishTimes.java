@@ -12,7 +12,7 @@ import java.util.function.LongUnaryOperator;
  * <p>That is the time of the append, or the record's timestamp if it is later. A timestamp is later if its publisher
  * schedules the message with it, or if the shard time had not made up for an outage yet.
  *
- * @param appendMillis append times by the first offset of each extent
+ * @param appendMillis append times by the first offset of each append
  * @param dates as {@link io.millrace.replication.shard.Shard#date}
  * @param isStampedByBroker a timestamp in the future comes from a wrong clock, and is ignored
  */

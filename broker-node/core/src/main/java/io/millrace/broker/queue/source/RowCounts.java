@@ -62,7 +62,7 @@ public record RowCounts(Place place, UUID queue) {
                 .mapToLong(QueueRecord::offset)
                 .reduce(firstWithoutRow(image), Math::min);
         ExtentRow extent = first < logEnd() ? place.shard().queues().extent(place.id(), first) : null;
-        return extent == null ? 0 : Math.max(0, place.shard().time().nowMillis() - extent.appendedMillis());
+        return extent == null ? 0 : Math.max(0, place.shard().time().nowMillis() - extent.appendedMillisAt(first));
     }
 
     private static QueueStats stats(QueueMark mark, long ready) {

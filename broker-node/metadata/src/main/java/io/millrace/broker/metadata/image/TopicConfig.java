@@ -19,6 +19,7 @@ import java.util.stream.Stream;
  * @param maxBatchBytes largest record batch, header included
  * @param idWindowMillis time for which a message id is stored; 0: message ids are ignored
  * @param retention how long records are kept: {@link TopicRetention}
+ * @param offloads whether records may be offloaded; if not, offloaded ones are recalled
  */
 public record TopicConfig(
         int maxBatchBytes,
@@ -26,7 +27,8 @@ public record TopicConfig(
         long idWindowMillis,
         CleanupConfig cleanup,
         Retention retention,
-        Tiering tiering) {
+        Tiering tiering,
+        boolean offloads) {
     /** The name of the limit in the fault for a batch that is too large. */
     public static final String MAX_BATCH_BYTES = TopicSetting.MAX_BATCH_BYTES.key();
 
@@ -81,15 +83,20 @@ public record TopicConfig(
      * The values must have been checked.
      *
      * @param retention where none was set
+     * @param offloads likewise
      */
-    public static TopicConfig effective(Map<String, String> set, int limitBytes, Retention retention) {
+    public static TopicConfig effective(
+            Map<String, String> set, int limitBytes, Retention retention, boolean offloads) {
         return new TopicConfig(
                 (int) Math.min(limitBytes, TopicSetting.MAX_BATCH_BYTES.number(set)),
                 timestamps(set),
                 TopicSetting.ID_WINDOW.number(set),
                 CleanupConfig.effective(set),
                 TopicRetention.effective(set, retention),
-                Tiering.effective(set));
+                Tiering.effective(set),
+                set.containsKey(TopicSetting.OFFLOAD.key())
+                        ? TopicSetting.OFFLOAD.text(set).equals("on")
+                        : offloads);
     }
 
     /** Returns the effective clock of timestamps where {@code set} was set. */
@@ -103,6 +110,7 @@ public record TopicConfig(
     public String value(TopicSetting setting) {
         return switch (setting) {
             case BACKUP -> tiering.isBackedUp() ? "on" : "off";
+            case OFFLOAD -> offloads ? "on" : "off";
             case LOCAL_RETENTION_BYTES -> TopicRetention.text(tiering.localBytes());
             case LOCAL_RETENTION_MILLIS -> TopicRetention.text(tiering.localMillis());
             case CLEANUP_POLICY -> cleanup.policy();

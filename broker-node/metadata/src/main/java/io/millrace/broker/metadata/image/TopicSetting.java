@@ -78,6 +78,14 @@ public enum TopicSetting {
             Quantity.millis(0, days(3_650)),
             "0",
             "Minimum age of a record, by its timestamp, before it can be compacted."),
+    OFFLOAD(
+            "offload",
+            null,
+            new Choice(List.of("on", "off"), UnaryOperator.identity()),
+            null,
+            "Whether backed-up records may leave the local disks. With `off` they never do, and offloaded or restored"
+                    + " records are recalled to the disks. The default is the broker setting `defaults.offload`."
+                    + " Requires formats 4."),
     UNCONSUMED_BYTES(
             "retain.unconsumed.bytes",
             null,
@@ -174,14 +182,16 @@ public enum TopicSetting {
 
     /** Whether a mirror takes the value from its source. Each cluster decides for itself what it backs up and offloads. */
     public boolean isMirrored() {
-        return this != BACKUP && this != LOCAL_RETENTION_BYTES && this != LOCAL_RETENTION_MILLIS;
+        return this != BACKUP && this != OFFLOAD && this != LOCAL_RETENTION_BYTES && this != LOCAL_RETENTION_MILLIS;
     }
 
     /** Returns the format version that a cluster needs to store this setting. */
     public int formats() {
-        return this == BACKUP || this == LOCAL_RETENTION_BYTES || this == LOCAL_RETENTION_MILLIS
-                ? Formats.THIRD
-                : Formats.FIRST;
+        return switch (this) {
+            case OFFLOAD -> Formats.FOURTH;
+            case BACKUP, LOCAL_RETENTION_BYTES, LOCAL_RETENTION_MILLIS -> Formats.THIRD;
+            default -> Formats.FIRST;
+        };
     }
 
     /** Returns null if the default is a setting of the broker. */

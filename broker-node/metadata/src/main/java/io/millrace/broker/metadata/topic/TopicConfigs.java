@@ -18,15 +18,23 @@ public final class TopicConfigs {
 
     private final int maxBatchBytes;
     private final Retention retention;
+    private final boolean offloads;
     private final ConcurrentMap<Map<String, String>, TopicConfig> known = new ConcurrentHashMap<>();
 
     /**
      * @param maxBatchBytes upper limit for all topics
      * @param retention of topics without a setting for it
+     * @param offloads likewise
      */
-    public TopicConfigs(int maxBatchBytes, Retention retention) {
+    public TopicConfigs(int maxBatchBytes, Retention retention, boolean offloads) {
         this.maxBatchBytes = maxBatchBytes;
         this.retention = retention;
+        this.offloads = offloads;
+    }
+
+    /** Creates the settings of a broker on which {@code defaults.offload} has its default. */
+    public TopicConfigs(int maxBatchBytes, Retention retention) {
+        this(maxBatchBytes, retention, true);
     }
 
     public TopicConfig of(Topic topic) {
@@ -37,7 +45,7 @@ public final class TopicConfigs {
         if (known.size() >= MAX_KNOWN) {
             known.clear();
         }
-        TopicConfig effective = TopicConfig.effective(topic.config(), maxBatchBytes, retention);
+        TopicConfig effective = TopicConfig.effective(topic.config(), maxBatchBytes, retention, offloads);
         known.put(topic.config(), effective);
         return effective;
     }
@@ -49,7 +57,7 @@ public final class TopicConfigs {
 
     /** Returns the settings of a topic for which nothing is set. */
     public TopicConfig defaults() {
-        return TopicConfig.effective(Map.of(), maxBatchBytes, retention);
+        return TopicConfig.effective(Map.of(), maxBatchBytes, retention, offloads);
     }
 
     /**

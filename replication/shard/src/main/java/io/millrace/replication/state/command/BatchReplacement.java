@@ -13,6 +13,7 @@ import io.millrace.replication.state.row.CleaningRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.Extent;
 import io.millrace.storage.Rows;
+import io.millrace.storage.index.AppendTimes;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.List;
@@ -64,6 +65,12 @@ final class BatchReplacement {
 
     private static ExtentRow row(ReplaceBatches command, Extent place, List<ExtentRow> replaced) {
         ExtentRow last = replaced.get(replaced.size() - 1);
+        var end = new AppendTimes.Append(command.lastOffset(), last.appendedMillisAt(command.lastOffset()));
+        // Only rows that have earlier times prove that the cluster's formats allow them.
+        AppendTimes earlier =
+                replaced.stream().allMatch(extent -> extent.earlier().isEmpty())
+                        ? AppendTimes.NONE
+                        : AppendTimes.joining(replaced, command.baseOffset(), end, AppendTimes.Precision.FINE);
         return new ExtentRow(
                 command.partition(),
                 command.baseOffset(),
@@ -75,7 +82,9 @@ final class BatchReplacement {
                 command.batches(),
                 command.records(),
                 last.maxTimestamp(),
-                last.appendedMillis());
+                end.millis(),
+                null,
+                earlier);
     }
 
     static CommandResult mark(MarkCompacted command, long timeMicros, Rows rows) {

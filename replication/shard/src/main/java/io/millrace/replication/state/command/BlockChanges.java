@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 
-/** Commits, evicts or drops blocks within one apply, until it has touched a maximum number of rows. Used once. */
+/** Commits, evicts, recalls or drops blocks within one apply, until it has touched a maximum number of rows. Used once. */
 final class BlockChanges {
     private final ApplyContext context;
     private final Rows rows;
@@ -35,6 +35,23 @@ final class BlockChanges {
 
     BlocksChanged drop(List<ExtentRow> blocks) {
         return each(blocks, block -> block, (partition, block) -> dropOne(block));
+    }
+
+    BlocksChanged recall(List<ExtentRow> blocks) {
+        context.retainPayload();
+        int position = 0;
+        int changed = 0;
+        for (ExtentRow block : blocks) {
+            Partition partition = PartitionRow.get(rows, block.partition());
+            if (partition != null && BlockRows.isOffloaded(rows, block)) {
+                BlockRows.recall(rows, block, context.payload().slice(position, block.length()), context.raftIndex());
+                BatchReplacement.count(rows, partition, List.of(block), block.records(), block.length());
+                context.changedPartitions().accept(partition.handle());
+                changed++;
+            }
+            position += block.length();
+        }
+        return new BlocksChanged(blocks.size(), changed, false);
     }
 
     /** @param change returns false if it has skipped the block */

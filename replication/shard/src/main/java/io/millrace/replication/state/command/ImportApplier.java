@@ -23,6 +23,7 @@ import io.millrace.replication.state.row.StateRange;
 import io.millrace.replication.state.tier.BlockMessages;
 import io.millrace.storage.Extent;
 import io.millrace.storage.Rows;
+import io.millrace.storage.index.AppendTimes;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.ArrayList;
@@ -173,7 +174,8 @@ final class ImportApplier {
             EpochRow.put(rows, log.getHandle(), new EpochStart(epoch.getLeaderEpoch(), epoch.getFirstOffset()));
         }
         for (ImportStep.Batches extent : log.getExtentsList()) {
-            ExtentRows.put(rows, row(log.getHandle(), extent), context.raftIndex());
+            AppendTimes earlier = AppendTimes.of(extent.getEarlierAppendsList());
+            ExtentRows.put(rows, row(log.getHandle(), extent).with(earlier), context.raftIndex());
         }
     }
 

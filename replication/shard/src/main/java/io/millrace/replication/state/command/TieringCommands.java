@@ -14,6 +14,7 @@ import io.millrace.replication.state.tier.TieringCommand.CommitBlocks;
 import io.millrace.replication.state.tier.TieringCommand.DropBlocks;
 import io.millrace.replication.state.tier.TieringCommand.EvictBlocks;
 import io.millrace.replication.state.tier.TieringCommand.NewBlock;
+import io.millrace.replication.state.tier.TieringCommand.RecallBlocks;
 import io.millrace.replication.state.tier.TieringCommand.SnapshotTaken;
 import io.millrace.replication.state.tier.TieringCommand.TakeSnapshot;
 import io.millrace.storage.Rows;
@@ -54,7 +55,13 @@ final class TieringCommands {
                     wire -> wire.getDropBlocksBuilder(),
                     (c, out) -> out.addAllBlocks(map(c.blocks(), BlockMessages::encode)),
                     in -> new DropBlocks(map(in.getBlocksList(), BlockMessages::decode)),
-                    (c, context) -> new BlockChanges(context).drop(c.blocks())));
+                    (c, context) -> new BlockChanges(context).drop(c.blocks())),
+            CommandType.of(
+                    RecallBlocks.class,
+                    wire -> wire.getRecallBlocksBuilder(),
+                    (c, out) -> out.addAllBlocks(map(c.blocks(), BlockMessages::encode)),
+                    in -> new RecallBlocks(map(in.getBlocksList(), BlockMessages::decode)),
+                    (c, context) -> new BlockChanges(context).recall(c.blocks())));
 
     private TieringCommands() {}
 

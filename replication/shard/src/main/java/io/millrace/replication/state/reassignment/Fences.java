@@ -49,6 +49,7 @@ import io.millrace.replication.state.snapshot.ShardRestore;
 import io.millrace.replication.state.tier.TieringCommand.CommitBlocks;
 import io.millrace.replication.state.tier.TieringCommand.DropBlocks;
 import io.millrace.replication.state.tier.TieringCommand.EvictBlocks;
+import io.millrace.replication.state.tier.TieringCommand.RecallBlocks;
 import io.millrace.replication.state.tier.TieringCommand.TakeSnapshot;
 import io.millrace.replication.state.transaction.TransactionCommand.AbortTransaction;
 import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants;
@@ -132,9 +133,10 @@ public final class Fences {
             exempt(PutMirrorProgress.class), // names fenced partitions in its answer
             exempt(WriteMarkers.class), // skips fenced partitions, and reports that it is incomplete
             exempt(ReadBarrier.class), // the read that follows it is fenced
-            exempt(CommitBlocks.class), // these three skip the blocks of fenced partitions
+            exempt(CommitBlocks.class), // these four skip the blocks of fenced partitions
             exempt(EvictBlocks.class),
             exempt(DropBlocks.class),
+            exempt(RecallBlocks.class),
             exempt(TakeSnapshot.class),
             exempt(TakeSums.class),
             exempt(OrderErasure.class),

@@ -14,6 +14,7 @@ import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
 import io.millrace.replication.state.row.Slots;
 import io.millrace.replication.state.row.StateRange;
 import io.millrace.replication.state.tier.BlockMessages;
+import io.millrace.storage.index.AppendTimes;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -34,6 +35,9 @@ public final class ReassignmentPayloads {
         long batches = 0;
         for (ImportStep.Log log : step.getLogsList()) {
             for (ImportStep.Batches extent : log.getExtentsList()) {
+                if (!AppendTimes.isValid(extent.getEarlierAppendsList())) {
+                    throw new UnknownEntryException("the import has invalid append times");
+                }
                 if (extent.hasLocation()) {
                     var unused = BlockMessages.decode(extent.getLocation());
                 } else {

@@ -1,6 +1,7 @@
 package io.millrace.replication.state.row;
 
 import io.millrace.replication.state.Partition;
+import io.millrace.storage.Extent;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
@@ -62,6 +63,11 @@ public final class BlockRows {
         return Arrays.equals(rows.get(Family.PARTITIONS, key(block.partition(), block.lastOffset())), encode(block));
     }
 
+    /** Returns whether exactly this block is an extent. */
+    public static boolean isOffloaded(Rows rows, ExtentRow block) {
+        return Arrays.equals(rows.get(Family.EXTENTS, block.key()), block.value());
+    }
+
     /** Returns the uploaded and the offloaded blocks of a partition, by offset. */
     public static List<ExtentRow> all(Rows rows, Partition partition) {
         TiersRow tiers = TiersRow.find(rows, partition.handle());
@@ -69,18 +75,25 @@ public final class BlockRows {
             return List.of();
         }
         List<ExtentRow> all = overlapping(rows, partition.handle(), partition.logStart(), Long.MAX_VALUE);
-        long[] missing = {tiers.offloadedBytes()};
-        if (missing[0] > 0) {
-            ExtentRows.scan(rows, partition.handle(), partition.logStart(), extent -> {
-                if (extent.isOffloaded()) {
-                    all.add(extent);
-                    missing[0] -= extent.length();
-                }
-                return missing[0] > 0;
-            });
+        if (tiers.offloadedBytes() > 0) {
+            all.addAll(offloaded(rows, partition));
             all.sort(Comparator.comparingLong(ExtentRow::baseOffset));
         }
         return all;
+    }
+
+    /** Returns the offloaded blocks of a partition, by offset. */
+    public static List<ExtentRow> offloaded(Rows rows, Partition partition) {
+        List<ExtentRow> blocks = new ArrayList<>();
+        long[] missing = {TiersRow.get(rows, partition.handle()).offloadedBytes()};
+        ExtentRows.scan(rows, partition.handle(), partition.logStart(), extent -> {
+            if (extent.isOffloaded()) {
+                blocks.add(extent);
+                missing[0] -= extent.length();
+            }
+            return missing[0] > 0;
+        });
+        return blocks;
     }
 
     /** Returns the first readable offset from which an extent is local; the log end if none is. */
@@ -156,6 +169,21 @@ public final class BlockRows {
                 rows,
                 handle,
                 new TiersRow(tiers.uploadedTo(), localFrom(rows, partition, known, MAX_STEPS), tiers.offloadedBytes()));
+    }
+
+    /** Turns an offloaded block into an uploaded one, whose only extent is a copy of its bytes in the shard log. */
+    public static void recall(Rows rows, ExtentRow block, Extent copy, long raftIndex) {
+        int handle = block.partition();
+        ExtentRows.replace(rows, List.of(block), block.at(copy.file(), copy.position()), raftIndex);
+        rows.put(Family.PARTITIONS, key(handle, block.lastOffset()), encode(block));
+        TiersRow tiers = TiersRow.get(rows, handle);
+        TiersRow.put(
+                rows,
+                handle,
+                new TiersRow(
+                        tiers.uploadedTo(),
+                        Math.min(tiers.localFrom(), block.baseOffset()),
+                        tiers.offloadedBytes() - block.length()));
     }
 
     /** Returns a bound after a block, if it has reached that block. */

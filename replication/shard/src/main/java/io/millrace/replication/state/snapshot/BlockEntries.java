@@ -3,6 +3,7 @@ package io.millrace.replication.state.snapshot;
 import io.millrace.backup.v1.SnapshotEntry.Block;
 import io.millrace.storage.BlockLocation;
 import io.millrace.storage.PackId;
+import io.millrace.storage.index.AppendTimes;
 import io.millrace.storage.index.ExtentRow;
 
 /** Converts blocks to and from their entries in a snapshot. */
@@ -23,6 +24,7 @@ public final class BlockEntries {
                 .setRecords(block.records())
                 .setMaxTimestamp(block.maxTimestamp())
                 .setAppendedMillis(block.appendedMillis())
+                .addAllEarlierAppends(block.earlier().numbers())
                 .setLevel(location.level())
                 .build();
     }
@@ -33,14 +35,15 @@ public final class BlockEntries {
 
     public static ExtentRow row(int partition, Block block) {
         return ExtentRow.ofBlock(
-                partition,
-                block.getBaseOffset(),
-                block.getLastOffset(),
-                new BlockLocation(pack(block), block.getPosition(), block.getLevel()),
-                block.getLength(),
-                block.getBatches(),
-                block.getRecords(),
-                block.getMaxTimestamp(),
-                block.getAppendedMillis());
+                        partition,
+                        block.getBaseOffset(),
+                        block.getLastOffset(),
+                        new BlockLocation(pack(block), block.getPosition(), block.getLevel()),
+                        block.getLength(),
+                        block.getBatches(),
+                        block.getRecords(),
+                        block.getMaxTimestamp(),
+                        block.getAppendedMillis())
+                .with(AppendTimes.of(block.getEarlierAppendsList()));
     }
 }

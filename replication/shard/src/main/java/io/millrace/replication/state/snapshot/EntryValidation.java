@@ -6,6 +6,7 @@ import io.millrace.replication.state.Subscription;
 import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.queue.QueueSnapshotRows;
 import io.millrace.replication.state.row.RowBytes;
+import io.millrace.storage.index.AppendTimes;
 import java.util.stream.Stream;
 
 /** Checks the entries of a shard's snapshot, so that none can make a replica fail when it is restored. */
@@ -66,7 +67,8 @@ public final class EntryValidation {
                 && block.getPosition() + block.getLength() > 0
                 && block.getBatches() > 0
                 && block.getRecords() >= 0
-                && block.getAppendedMillis() >= -1;
+                && block.getAppendedMillis() >= (block.getEarlierAppendsCount() == 0 ? -1 : 0)
+                && AppendTimes.isValid(block.getEarlierAppendsList());
     }
 
     private static boolean isValid(SnapshotEntry.Position position) {

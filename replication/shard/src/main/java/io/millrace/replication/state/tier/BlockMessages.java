@@ -8,6 +8,7 @@ import io.millrace.replication.state.tier.TieringCommand.CommitBlocks;
 import io.millrace.replication.state.tier.TieringCommand.NewBlock;
 import io.millrace.storage.BlockLocation;
 import io.millrace.storage.PackId;
+import io.millrace.storage.index.AppendTimes;
 import io.millrace.storage.index.ExtentRow;
 import java.util.function.Supplier;
 
@@ -36,6 +37,7 @@ public final class BlockMessages {
                 .setRecords(block.records())
                 .setMaxTimestamp(block.maxTimestamp())
                 .setAppendedMillis(block.appendedMillis())
+                .addAllEarlierAppends(block.earlier().numbers())
                 .build();
     }
 
@@ -46,15 +48,16 @@ public final class BlockMessages {
 
     public static ExtentRow decode(BlockExtent in) {
         return valid(() -> ExtentRow.ofBlock(
-                in.getPartition(),
-                in.getBaseOffset(),
-                in.getLastOffset(),
-                decode(in.getLocation()),
-                in.getLength(),
-                in.getBatches(),
-                in.getRecords(),
-                in.getMaxTimestamp(),
-                in.getAppendedMillis()));
+                        in.getPartition(),
+                        in.getBaseOffset(),
+                        in.getLastOffset(),
+                        decode(in.getLocation()),
+                        in.getLength(),
+                        in.getBatches(),
+                        in.getRecords(),
+                        in.getMaxTimestamp(),
+                        in.getAppendedMillis())
+                .with(AppendTimes.of(in.getEarlierAppendsList())));
     }
 
     public static CommitBlocks decode(CommitBlocksCommand in) {

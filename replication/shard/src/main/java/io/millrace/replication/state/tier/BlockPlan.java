@@ -6,6 +6,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.tier.TieringCommand.NewBlock;
 import io.millrace.storage.BlockLocation;
 import io.millrace.storage.PackId;
+import io.millrace.storage.index.AppendTimes;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.nio.ByteBuffer;
@@ -21,8 +22,15 @@ import org.jspecify.annotations.Nullable;
  * @param extents at least one; all local, or all offloaded
  * @param level of the new block
  * @param replaces whether the extents are in blocks already
+ * @param precision of the append times that the block keeps
  */
-public record BlockPlan(PartitionId id, List<ExtentRow> extents, int leaderEpoch, int level, boolean replaces) {
+public record BlockPlan(
+        PartitionId id,
+        List<ExtentRow> extents,
+        int leaderEpoch,
+        int level,
+        boolean replaces,
+        AppendTimes.Precision precision) {
     /** Maximum size of a block, unless it has only one extent. */
     public static final int MAX_BYTES = 4 << 20;
 
@@ -35,7 +43,12 @@ public record BlockPlan(PartitionId id, List<ExtentRow> extents, int leaderEpoch
 
     /** Returns a plan for the extents in a range of indexes. */
     public BlockPlan part(int from, int to) {
-        return new BlockPlan(id, extents.subList(from, to), leaderEpoch, level, replaces);
+        return new BlockPlan(id, extents.subList(from, to), leaderEpoch, level, replaces, precision);
+    }
+
+    /** Returns the plan for a cluster with formats 3, whose blocks have only the time of their last append. */
+    public BlockPlan withoutEarlierTimes() {
+        return new BlockPlan(id, extents, leaderEpoch, level, replaces, AppendTimes.Precision.LAST);
     }
 
     public long baseOffset() {
@@ -80,17 +93,19 @@ public record BlockPlan(PartitionId id, List<ExtentRow> extents, int leaderEpoch
 
     /** Returns the block, once its bytes are stored in a pack. */
     public NewBlock at(PackId pack, int position) {
+        var end = new AppendTimes.Append(lastOffset(), appendedMillis());
         return new NewBlock(
                 ExtentRow.ofBlock(
-                        last().partition(),
-                        baseOffset(),
-                        lastOffset(),
-                        new BlockLocation(pack, position, level),
-                        length(),
-                        batches(),
-                        records(),
-                        maxTimestamp(),
-                        appendedMillis()),
+                                last().partition(),
+                                baseOffset(),
+                                lastOffset(),
+                                new BlockLocation(pack, position, level),
+                                length(),
+                                batches(),
+                                records(),
+                                maxTimestamp(),
+                                appendedMillis())
+                        .with(AppendTimes.joining(extents, baseOffset(), end, precision)),
                 ExtentRows.digest(extents));
     }
 

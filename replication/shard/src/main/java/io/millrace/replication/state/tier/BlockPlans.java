@@ -3,13 +3,18 @@ package io.millrace.replication.state.tier;
 import io.millrace.record.BatchHeader;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.row.BlockRows;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.storage.Rows;
+import io.millrace.storage.index.AppendTimes;
+import io.millrace.storage.index.AppendTimes.Precision;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A block expires as a whole, with its last append. So the caller limits the time between its appends,
  * {@code maxSpanMillis}, to a fraction of the topic's retention.
+ *
+ * <p>The delays and times to live of a queue's messages count from their appends. So a block of a partition with a queue
+ * ends before its times would lose their {@link Precision#FINE} precision.
  */
 public final class BlockPlans {
     /** Number of blocks that are merged into one. */
@@ -35,13 +43,17 @@ public final class BlockPlans {
         }
         ExtentRow uploaded = BlockRows.locate(rows, partition.handle(), from);
         long end = uploaded == null ? partition.logEnd() : uploaded.baseOffset();
-        Run run = new Run(EpochRow.all(rows, partition.handle()), maxSpanMillis);
+        Run run = new Run(EpochRow.all(rows, partition.handle()), maxSpanMillis, precision(rows, partition));
         ExtentRows.scan(
                 rows,
                 partition.handle(),
                 from,
                 extent -> extent.baseOffset() < end && !extent.isOffloaded() && run.add(extent, 1));
-        return new BlockPlan(partition.id(), run.parts, run.leaderEpoch, 0, false);
+        return new BlockPlan(partition.id(), run.parts, run.leaderEpoch, 0, false, run.precision);
+    }
+
+    private static Precision precision(Rows rows, Partition partition) {
+        return QueueRows.queuesOf(rows, partition.handle()).isEmpty() ? Precision.COARSE : Precision.FINE;
     }
 
     /**
@@ -82,12 +94,11 @@ public final class BlockPlans {
         if (blocks.get(MERGED - 1).appendedMillis() - first.appendedMillis() > span) {
             return null;
         }
-        Run run = new Run(EpochRow.all(rows, partition.handle()), span);
-        long uploaded = blocks.stream()
-                .filter(block -> BlockRows.isUploaded(rows, block))
-                .count();
-        if ((uploaded != 0 && uploaded != MERGED)
-                || !blocks.stream().allMatch(block -> run.add(block, uploaded == 0 ? 1 : block.batches()))) {
+        Run run = new Run(EpochRow.all(rows, partition.handle()), span, precision(rows, partition));
+        boolean isUploaded = BlockRows.isUploaded(rows, first);
+        if (!blocks.stream()
+                .allMatch(block -> run.add(block, isUploaded ? block.batches() : 1)
+                        && BlockRows.isUploaded(rows, block) == isUploaded)) {
             return null;
         }
         List<ExtentRow> extents = extents(
@@ -100,7 +111,8 @@ public final class BlockPlans {
                         extents,
                         run.leaderEpoch,
                         first.location().level() + 1,
-                        true)
+                        true,
+                        run.precision)
                 : null;
     }
 
@@ -112,7 +124,8 @@ public final class BlockPlans {
                 extents(rows, partition, block.baseOffset(), block.lastOffset()),
                 leaderEpoch,
                 block.location().level(),
-                true);
+                true,
+                precision(rows, partition));
     }
 
     private static boolean contains(ExtentRow block, ExtentRow extent) {
@@ -128,24 +141,31 @@ public final class BlockPlans {
     private static final class Run {
         private final List<EpochStart> epochs;
         private final long maxSpanMillis;
+        private final Precision precision;
+        private final Set<Long> intervals = new HashSet<>();
         private final List<ExtentRow> parts = new ArrayList<>();
         private int leaderEpoch;
         private long bytes;
         private long extents;
 
-        Run(List<EpochStart> epochs, long maxSpanMillis) {
+        Run(List<EpochStart> epochs, long maxSpanMillis, Precision precision) {
             this.epochs = epochs;
             this.maxSpanMillis = maxSpanMillis;
+            this.precision = precision;
         }
 
         /** Returns false if the next part does not fit. It consists of at most {@code maxExtents} extents. */
         boolean add(ExtentRow part, int maxExtents) {
             int epoch = EpochRow.epochAt(epochs, part.baseOffset());
             long size = part.length();
+            if (precision == Precision.FINE) {
+                part.appends().forEach(append -> intervals.add(append.fineInterval()));
+            }
             if (!parts.isEmpty()) {
                 long gap = part.baseOffset() - parts.get(parts.size() - 1).lastOffset() - 1;
                 size += gap > 0 ? BatchHeader.SIZE : 0;
                 if (epoch != leaderEpoch
+                        || intervals.size() > AppendTimes.MAX_TIMES
                         || gap >= Integer.MAX_VALUE
                         || bytes + size > BlockPlan.MAX_BYTES
                         || extents + maxExtents > BlockPlan.MAX_EXTENTS

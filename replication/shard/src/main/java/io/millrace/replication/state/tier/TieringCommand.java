@@ -10,8 +10,13 @@ public sealed interface TieringCommand<R extends CommandResult> extends ShardCom
     /** Maximum number of blocks in a command. Writes wait for its apply, which then takes about 10 ms. */
     int MAX_BLOCKS = 200;
 
-    /** Estimated size of a block in an entry's header. */
-    int BLOCK_BYTES = 128;
+    /** Maximum sum of the {@link #headerBytes} of a command's blocks. */
+    int MAX_HEADER_BYTES = 64 << 10;
+
+    /** Returns the estimated size of a block in an entry's header. */
+    static int headerBytes(ExtentRow block) {
+        return 128 + block.earlier().bytes();
+    }
 
     /**
      * Marks the state that belongs to a backup, and ends the uploads of earlier backups. Nothing follows it in its entry.
@@ -47,7 +52,10 @@ public sealed interface TieringCommand<R extends CommandResult> extends ShardCom
 
         @Override
         public int extraHeaderBytes() {
-            return blocks.size() * BLOCK_BYTES;
+            return blocks.stream()
+                    .map(NewBlock::block)
+                    .mapToInt(TieringCommand::headerBytes)
+                    .sum();
         }
     }
 
@@ -62,7 +70,7 @@ public sealed interface TieringCommand<R extends CommandResult> extends ShardCom
 
         @Override
         public int extraHeaderBytes() {
-            return blocks.size() * BLOCK_BYTES;
+            return blocks.stream().mapToInt(TieringCommand::headerBytes).sum();
         }
     }
 
@@ -77,7 +85,27 @@ public sealed interface TieringCommand<R extends CommandResult> extends ShardCom
 
         @Override
         public int extraHeaderBytes() {
-            return blocks.size() * BLOCK_BYTES;
+            return blocks.stream().mapToInt(TieringCommand::headerBytes).sum();
+        }
+    }
+
+    /**
+     * Replaces each offloaded block by one local extent, and keeps it as an uploaded block. A block is skipped if its row
+     * has changed. The payload has the bytes of all blocks. It needs formats 4.
+     */
+    record RecallBlocks(List<ExtentRow> blocks) implements TieringCommand<BlocksChanged> {
+        public RecallBlocks {
+            blocks = List.copyOf(blocks);
+        }
+
+        @Override
+        public int extraHeaderBytes() {
+            return blocks.stream().mapToInt(TieringCommand::headerBytes).sum();
+        }
+
+        @Override
+        public int payloadBytes() {
+            return blocks.stream().mapToInt(ExtentRow::length).sum();
         }
     }
 

@@ -28,6 +28,7 @@ export const TOPIC_SETTINGS = {
   'max.compaction.lag.millis': { kafka: 'max.compaction.lag.ms', about: 'Maximum time between two compactions.' },
   'delete.retention.millis': { kafka: 'delete.retention.ms', about: 'Minimum time for which compaction keeps a tombstone.' },
   backup: { about: 'Uploads new records, if the cluster has an object store.', options: ['on', 'off'] },
+  offload: { about: 'Lets backed-up records leave the disks. With off, they are recalled.', options: ['on', 'off'] },
   'local.retention.millis': { kafka: 'local.retention.ms', about: 'Age at which records are offloaded to the object store.' },
   'local.retention.bytes': { kafka: 'local.retention.bytes', about: 'Partition size above which records are offloaded.' },
 };

@@ -1,0 +1,89 @@
+package io.millrace.tiered.read;
+
+import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.internal.v1.CountOffloadedRequest;
+import io.millrace.internal.v1.CountOffloadedResponse;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.v1.OffloadStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/** Adds up the {@link LedOffloads} of all brokers. It needs no object store. Thread safe; calls block. */
+public record ClusterOffloads(
+        Supplier<ClusterImage> image, LeaderClient leaders, IntPredicate isReachable, LongSupplier nanos) {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    public OffloadStatus status() {
+        ClusterImage before = image.get();
+        if (before.backups().repositories().isEmpty() && !before.brokers().isEmpty()) {
+            return OffloadStatus.newBuilder().setComplete(true).build();
+        }
+        Map<Integer, CountOffloadedResponse.Shard> counts = query(before);
+        // A partition that has moved meanwhile may be in the count of neither shard.
+        boolean isComplete = !counts.isEmpty()
+                && counts.keySet().containsAll(before.servingShards())
+                && before.layout().equals(image.get().layout());
+        OffloadStatus.Builder sum = OffloadStatus.newBuilder().setComplete(isComplete);
+        for (CountOffloadedResponse.Shard shard : counts.values()) {
+            sum.setOffloadedBytes(sum.getOffloadedBytes() + shard.getOffloadedBytes())
+                    .setRecallBytes(sum.getRecallBytes() + shard.getRecallBytes());
+        }
+        return sum.addAllRecallObstacles(counts.values().stream()
+                        .map(CountOffloadedResponse.Shard::getRecallObstacle)
+                        .filter(reason -> !reason.isEmpty())
+                        .distinct()
+                        .toList())
+                .build();
+    }
+
+    /** Returns the counts of the leaders that respond, by shard. */
+    private Map<Integer, CountOffloadedResponse.Shard> query(ClusterImage metadata) {
+        List<Integer> brokers = metadata.brokers().values().stream()
+                .filter(broker -> broker.state() != BrokerEntry.State.REMOVED)
+                .map(BrokerEntry::id)
+                .filter(isReachable::test)
+                .toList();
+        Map<Integer, CountOffloadedResponse.Shard> counts = new TreeMap<>();
+        Parallel.each(
+                        brokers,
+                        broker -> leaders.callBroker(
+                                broker,
+                                PeerServiceGrpc.getCountOffloadedMethod(),
+                                CountOffloadedRequest.getDefaultInstance(),
+                                nanos.getAsLong() + TIMEOUT.toNanos()))
+                .stream()
+                .filter(result -> result.fault() == null)
+                .flatMap(result -> result.get().getShardsList().stream())
+                .forEach(shard -> counts.merge(
+                        shard.getId(), shard, (one, other) -> one.getTerm() > other.getTerm() ? one : other));
+        return counts;
+    }
+
+    /** Returns why this broker, which has no object store, may need one; empty: the cluster has left its store, or never had one. */
+    public String needForStore(OffloadStatus status) {
+        ClusterImage metadata = image.get();
+        if (metadata.backups().repositories().isEmpty()) {
+            return "";
+        }
+        if (status.getOffloadedBytes() > 0) {
+            return "This broker has no object-store.url, so it cannot serve offloaded records.";
+        }
+        if (metadata.brokers().values().stream()
+                .anyMatch(broker -> broker.state() != BrokerEntry.State.REMOVED
+                        && !leaders.isLocal(broker.id())
+                        && metadata.backups().urls().containsKey(broker.id()))) {
+            return "Backups are paused, because other brokers have an object-store.url and this one has none.";
+        }
+        return status.getComplete()
+                ? ""
+                : "This broker has no object-store.url, and some shards could not be checked for offloaded records.";
+    }
+}
