@@ -2,6 +2,7 @@ package io.millrace.client;
 
 import io.millrace.v1.BackupStatus;
 import io.millrace.v1.BackupVerification;
+import io.millrace.v1.OffloadStatus;
 import io.millrace.v1.RepositoryInfo;
 import io.millrace.v1.RestoreBackupRequest;
 import io.millrace.v1.RestorePoint;
@@ -49,7 +50,16 @@ final class BackupWire {
                 wire.getDependenciesList().stream()
                         .map(one ->
                                 new Backups.Dependency(one.getRepository(), one.getRemainingBytes(), one.getLocked()))
-                        .toList());
+                        .toList(),
+                offload(wire.getOffload()));
+    }
+
+    private static Backups.Offload offload(OffloadStatus wire) {
+        return new Backups.Offload(
+                wire.getComplete(),
+                wire.getOffloadedBytes(),
+                wire.getRecallBytes(),
+                List.copyOf(wire.getRecallObstaclesList()));
     }
 
     private static Backups.Verification verification(BackupVerification wire) {

@@ -91,7 +91,8 @@ public final class Backups {
             Restore.@Nullable Progress restore,
             long newestAgeMillis,
             @Nullable Verification verification,
-            List<Dependency> dependencies) {
+            List<Dependency> dependencies,
+            Offload offload) {
         /** Creates a status without a verification or dependencies. */
         public Status(
                 State state,
@@ -129,9 +130,19 @@ public final class Backups {
                     restore,
                     0,
                     null,
-                    List.of());
+                    List.of(),
+                    new Offload(false, 0, 0, List.of()));
         }
     }
+
+    /**
+     * The records that only the object store has. Sizes count one replica.
+     *
+     * @param complete whether every shard was checked. If not, the sizes are lower bounds
+     * @param recallBytes the part that is still to be recalled to the disks, because its topics have {@code offload=off}
+     * @param recallObstacles why some of these records are not recalled now
+     */
+    public record Offload(boolean complete, long offloadedBytes, long recallBytes, List<String> recallObstacles) {}
 
     /**
      * The last verification of the newest restore point, by {@link #verify} or by the cluster's periodic sample.

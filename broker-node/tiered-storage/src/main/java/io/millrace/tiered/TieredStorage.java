@@ -4,7 +4,6 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.BackupStatus;
@@ -12,16 +11,17 @@ import io.millrace.internal.v1.ManageBackupRequest.Action;
 import io.millrace.tiered.admin.StoreInspection;
 import io.millrace.tiered.backup.BackupCommands;
 import io.millrace.tiered.backup.StoreRegistration;
+import io.millrace.tiered.read.ClusterOffloads;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.tiered.restore.RestorePlan;
 import io.millrace.tiered.restore.RestoreProgress;
 import io.millrace.tiered.restore.RestoreRequest;
 import io.millrace.tiered.restore.Restores;
 import io.millrace.tiered.restore.Verifications;
+import io.millrace.v1.OffloadStatus;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TieredStorage {
     private final @Nullable Parts parts;
-    private final Supplier<ClusterImage> image;
+    private final ClusterOffloads offloads;
 
     /** What a broker with an object store has. */
     public record Parts(
@@ -41,8 +41,8 @@ public final class TieredStorage {
             Verifications verifications) {}
 
     /** @param parts null: the broker has no object store */
-    public TieredStorage(Supplier<ClusterImage> image, @Nullable Parts parts) {
-        this.image = image;
+    public TieredStorage(ClusterOffloads offloads, @Nullable Parts parts) {
+        this.offloads = offloads;
         this.parts = parts;
     }
 
@@ -58,15 +58,11 @@ public final class TieredStorage {
 
     public BackupStatus status(Caller caller) {
         caller.require(Operation.MONITOR, Resource.CLUSTER);
-        if (parts != null) {
-            return parts.commands().status();
-        }
-        return BackupStatus.newBuilder()
-                .setError(
-                        image.get().backups().current() == 0
-                                ? ""
-                                : "The cluster has a repository, but this broker has no object-store.url, so it cannot serve offloaded records.")
-                .build();
+        OffloadStatus offload = offloads.status();
+        BackupStatus.Builder status = parts == null
+                ? BackupStatus.newBuilder().setError(offloads.needForStore(offload))
+                : parts.commands().status().toBuilder();
+        return status.setOffload(offload).build();
     }
 
     /** Takes a restore point that has every change before the call. */
@@ -87,7 +83,9 @@ public final class TieredStorage {
     private BackupStatus run(Caller caller, Action action) {
         return change(caller, action.name().toLowerCase(Locale.ROOT)).get(() -> {
             parts().registration().register(); // the cluster may just have been finalized
-            return parts().commands().run(action);
+            return parts().commands().run(action).toBuilder()
+                    .setOffload(offloads.status())
+                    .build();
         });
     }
 

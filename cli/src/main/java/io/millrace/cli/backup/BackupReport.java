@@ -33,6 +33,7 @@ public final class BackupReport {
             add(lines, "state", "off; set object-store.url on all brokers to take backups");
             if (!status.error().isEmpty()) {
                 add(lines, "warning", status.error());
+                addOffload(lines, status.offload());
             }
             return lines;
         }
@@ -59,6 +60,7 @@ public final class BackupReport {
             add(lines, "newest", "taken " + ago(status.newestAgeMillis()));
             add(lines, "verified", verification(status));
         }
+        addOffload(lines, status.offload());
         if (status.liveBytes() + status.deadBytes() > 0) {
             add(
                     lines,
@@ -136,6 +138,18 @@ public final class BackupReport {
     static String newest(Backups.Status status) {
         Backups.RestorePoint newest = status.newest();
         return newest == null ? "no restore point" : "restore point " + newest.number() + " of " + newest.time();
+    }
+
+    private static void addOffload(List<String> lines, Backups.Offload offload) {
+        String size = Figures.bytes(offload.offloadedBytes())
+                + (offload.recallBytes() > 0 ? ", " + Figures.bytes(offload.recallBytes()) + " to recall" : "");
+        boolean isZero = offload.offloadedBytes() == 0;
+        if (offload.complete()) {
+            add(lines, "offloaded", isZero ? "nothing" : size);
+        } else {
+            add(lines, "offloaded", (isZero ? "unknown" : "at least " + size) + "; some shards could not be checked");
+        }
+        offload.recallObstacles().forEach(reason -> add(lines, "recall waits", reason));
     }
 
     private static void add(List<String> lines, String name, String value) {

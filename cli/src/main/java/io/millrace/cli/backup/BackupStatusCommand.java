@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
         header = "Show the time range that can be restored.",
         description =
                 "Also shows the lag, the last verification, errors, pending erasures, locks, other repositories that are"
-                        + " still needed, and the latest restore. Requires the monitor permission.",
+                        + " still needed, offloaded bytes, and the latest restore. Requires the monitor permission.",
         footer = {"", "Examples:", "  millrace backup status", "  millrace backup status -o json"})
 final class BackupStatusCommand extends ListingCommand {
     @Override

@@ -61,6 +61,13 @@ final class BackupHealth {
                     window + "; the changes of the last " + Figures.duration(lag) + " are not backed up",
                     SEE_STATUS);
         }
+        if (!status.offload().recallObstacles().isEmpty()) {
+            return Finding.warning(
+                    "backup",
+                    window + "; a recall waits: "
+                            + status.offload().recallObstacles().get(0),
+                    SEE_STATUS);
+        }
         return status.dependencies().stream()
                 .filter(dependency -> !dependency.locked())
                 .findFirst()

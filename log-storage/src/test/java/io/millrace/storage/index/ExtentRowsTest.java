@@ -185,7 +185,7 @@ class ExtentRowsTest {
         assertKind(Kind.CORRUPT, () -> ExtentRow.of(ExtentRow.key(1, -1), value));
         assertKind(Kind.CORRUPT, () -> ExtentRow.of(ExtentRow.key(1, Long.MAX_VALUE), value));
         assertKind(Kind.CORRUPT, () -> ExtentRow.of(ExtentRow.key(1, 1), new byte[] {0}));
-        assertKind(Kind.NEWER_FORMAT, () -> ExtentRow.of(ExtentRow.key(1, 1), new byte[] {4}));
+        assertKind(Kind.NEWER_FORMAT, () -> ExtentRow.of(ExtentRow.key(1, 1), new byte[] {6}));
         assertKind(Kind.CORRUPT, () -> FileRow.of(new byte[] {-1, 0, 0, 0}, new byte[] {1, 0, 0}));
         assertKind(Kind.CORRUPT, () -> FileRow.of(new byte[4], new byte[] {1, 0, 0, 0}));
         assertKind(Kind.CORRUPT, () -> FileRow.of(new byte[4], new byte[] {2, 0, 0, 9})); // no file of moved extents
@@ -231,7 +231,7 @@ class ExtentRowsTest {
                         ExtentRow.UNKNOWN),
                 new ExtentRow(7, 5, 9, 3, 64, 100, 0, 1, 5, 1_767_225_600_000L, 1_767_225_601_234L))) {
             now.add("extent " + hex(row.key()) + " " + hex(row.value()) + " "
-                    + row.toString().replace(", block=null", ""));
+                    + row.toString().replace(", block=null, earlier=0 appends", ""));
             assertThat(ExtentRow.of(row.key(), row.value())).isEqualTo(row);
         }
         for (FileRow row : List.of(

@@ -131,7 +131,8 @@ public record Repository(ObjectStore store, String id) {
         return new ObjectStoreException(
                 Kind.NO_STORE,
                 "Repository " + id + " does not exist in " + store + ". Check that object-store.url is correct,"
-                        + " and that a directory is mounted and shared by all brokers");
+                        + " and that a directory is mounted and shared by all brokers. If the cluster has left the store of its repository,"
+                        + " continue in this one with: millrace backup init");
     }
 
     /** Reads {@code repository.json}, and returns the id of the cluster that writes here. */

@@ -11,6 +11,7 @@ import io.millrace.tiered.backup.BackupCoordinator;
 import io.millrace.tiered.backup.BackupMetrics;
 import io.millrace.tiered.backup.BackupServices;
 import io.millrace.tiered.backup.StoreRegistration;
+import io.millrace.tiered.read.ClusterOffloads;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.tiered.restore.RestoreCoordinator;
 import io.millrace.tiered.restore.Restores;
@@ -35,14 +36,17 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
     /** @param store null: the broker has none */
     public static TieringParts start(Host host, ClusterRole role, CoreParts built, @Nullable StoreAccess store) {
         BackupConfig config = host.config().backup();
+        ClusterOffloads offloads =
+                new ClusterOffloads(host.view()::image, role.leaders(), role::isReachable, host.nanos());
         if (store == null) {
+            OffloadParts.startWithoutStore(host, role, built, offloads);
             // The broker may have had a URL, and other brokers may have one.
             StoreRegistration registration =
                     new StoreRegistration(host.brokerId(), built.core().metadata(), null);
             return new TieringParts(
-                    new TieredStorage(host.view()::image, null),
+                    new TieredStorage(offloads, null),
                     registration,
-                    () -> keepRegistered(registration, built.tasks()));
+                    () -> keepRegistered(registration, offloads, built.tasks()));
         }
         StartedParts parts = host.parts();
         Repositories repositories = store.repositories();
@@ -68,7 +72,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
         Runnable continueRestores = restores(host, role, built, repositories);
         return new TieringParts(
                 new TieredStorage(
-                        host.view()::image,
+                        offloads,
                         new TieredStorage.Parts(
                                 repositories,
                                 registration,
@@ -81,7 +85,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                 registration,
                 () -> backupThread.execute(() -> {
                     registration.register();
-                    keepRegistered(registration, tasks);
+                    keepRegistered(registration, offloads, tasks);
                     coordinator.start(tasks);
                     continueRestores.run();
                 }));
@@ -122,8 +126,8 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
         return () -> tasks.every("restores", Duration.ZERO, RESTORE_EVERY, restores.task(RestoreCoordinator::tick));
     }
 
-    private static void keepRegistered(StoreRegistration registration, PeriodicTasks tasks) {
+    private static void keepRegistered(StoreRegistration registration, ClusterOffloads offloads, PeriodicTasks tasks) {
         tasks.every("store-registration", Duration.ZERO, REGISTER_EVERY, registration::register);
-        tasks.every("store-probe", Duration.ZERO, PROBE_EVERY, registration::probe);
+        tasks.every("store-probe", Duration.ZERO, PROBE_EVERY, () -> registration.probe(offloads));
     }
 }

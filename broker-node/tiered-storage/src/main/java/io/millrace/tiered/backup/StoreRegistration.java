@@ -1,5 +1,6 @@
 package io.millrace.tiered.backup;
 
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataShard;
@@ -8,6 +9,7 @@ import io.millrace.error.FaultException;
 import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.BackupRow;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.tiered.read.ClusterOffloads;
 import io.millrace.tiered.repository.Repositories;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +30,8 @@ public final class StoreRegistration {
 
     /** The number of the last repository that this broker could read. */
     private volatile int readable;
+    /** The last state in which this broker was found to need no object store. */
+    private BackupState withoutNeed = BackupState.NONE;
 
     /** @param repositories null: the broker has no object store */
     public StoreRegistration(int broker, MetadataShard metadata, @Nullable Repositories repositories) {
@@ -58,22 +62,21 @@ public final class StoreRegistration {
     }
 
     /** Logs why this broker cannot read the cluster's repository, until it has read it once. Used by one thread. */
-    public void probe() {
-        int current = metadata.image().backups().current();
-        if (current == readable) {
-            return;
-        }
-        String problem =
-                "object-store.url is not set, so this broker cannot serve offloaded records, and backups are paused";
-        try {
-            if (repositories != null) {
-                var unused = repositories.get(current).clusterId();
-                readable = current;
-                return;
+    public void probe(ClusterOffloads offloads) {
+        BackupState state = metadata.image().backups();
+        String problem = "";
+        if (repositories == null && !state.equals(withoutNeed)) {
+            problem = offloads.needForStore(offloads.status());
+            withoutNeed = problem.isEmpty() ? state : withoutNeed;
+        } else if (repositories != null && state.current() != readable) {
+            try {
+                var unused = repositories.get(state.current()).clusterId();
+                readable = state.current();
+            } catch (ObjectStoreException e) {
+                problem = String.valueOf(e.getMessage());
             }
-        } catch (ObjectStoreException e) {
-            problem = String.valueOf(e.getMessage());
         }
-        problems.of(List.of(problem)).forEach(text -> LOG.warn("Cannot read the cluster's repository: {}", text));
+        problems.of(problem.isEmpty() ? List.of() : List.of(problem))
+                .forEach(text -> LOG.warn("Cannot read the cluster's repository: {}", text));
     }
 }

@@ -3,6 +3,7 @@ package io.millrace.tiered.restore;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
@@ -116,6 +117,7 @@ public final class Restores {
         RestorePoints points = new RestorePoints(repositories);
         RestorePoint point = points.choose(request);
         ClusterImage image = metadata.image();
+        Formats.require(point.image().formats(), image, "This restore point");
         Set<UUID> used = new TreeSet<>(Set.of(uuid(point, point.repository().id())));
         point.manifest().repositories().values().forEach(id -> used.add(uuid(point, id)));
         RestoreRow.Builder restore = intent(request, point)

@@ -32,6 +32,7 @@ final class BackupWire {
                 .setIntervalMillis(status.getIntervalMillis())
                 .setRetentionMillis(status.getRetentionMillis())
                 .setNewestAgeMillis(status.getNewestAgeMillis())
+                .setOffload(status.getOffload())
                 .addAllDependencies(status.getDependenciesList());
         if (status.hasVerification()) {
             wire.setVerification(status.getVerification());

@@ -55,6 +55,12 @@ function verificationText({ restorePoint, checkedBytes, totalBytes, damaged }) {
   return `Restore point ${restorePoint}${damaged ? ' is damaged' : `, ${read}, no damage`}`;
 }
 
+/** @param {Api.OffloadStatus} offload */
+function offloadText({ complete, offloadedBytes }) {
+  if (complete) return Number(offloadedBytes) ? bytes(offloadedBytes) : 'Nothing';
+  return `${Number(offloadedBytes) ? `At least ${bytes(offloadedBytes)}` : 'Unknown'}; some shards could not be checked`;
+}
+
 /** @param {Api.BackupStatus} status */
 const storeProperties = (status) =>
   properties([
@@ -65,6 +71,8 @@ const storeProperties = (status) =>
     ['Last verification', status.verification && verificationText(status.verification)],
     ['Used by the newest restore point', Number(status.liveBytes) ? bytes(status.liveBytes) : undefined],
     ['Other data', Number(status.deadBytes) ? bytes(status.deadBytes) : undefined],
+    ['Offloaded', status.offload && offloadText(status.offload)],
+    ['To recall', Number(status.offload?.recallBytes) ? bytes(required(status.offload).recallBytes) : undefined],
     ['Topics with erased records in the store', status.pendingErasures ? count(status.pendingErasures) : undefined],
   ]);
 
@@ -134,6 +142,7 @@ export function backupPage(_, signal) {
         ? empty(html`<p>Backups are off. Set <code>object-store.url</code> on all brokers to an S3 bucket or a shared directory.</p>`)
         : [
             findingList(findingsOf(status)),
+            (status.offload?.recallObstacles ?? []).map((reason) => notice(`A recall waits. ${reason}`, 'warn')),
             when(status.restore, restoreState),
             figures([
               ['Restorable from', time(status.oldest?.timeMillis)],
