@@ -28,6 +28,7 @@ async function createLink(page) {
     picture: 'create-link',
   });
   await row(page, 'payments').getByText('mirroring').waitFor();
+  await row(page, 'payments').getByText('equal', { exact: true }).waitFor();
   await page.getByText('Link old has problems with 1 topic.').waitFor();
   await page.locator('.chart', { hasText: 'Time behind' }).getByText('max').waitFor();
   await go(page, '#/topics');

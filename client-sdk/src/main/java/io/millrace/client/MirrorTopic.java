@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param problem what stops or endangers the copy, or what was lost; empty: nothing
  * @param skippedSettings the source's settings that are not copied
  * @param partitions sorted by number; empty in the description of a whole link
+ * @param comparisons the topic and its groups at both sides; empty once it is promoted
  */
 public record MirrorTopic(
         String name,
@@ -27,7 +28,34 @@ public record MirrorTopic(
         int groups,
         String problem,
         List<String> skippedSettings,
-        List<Partition> partitions) {
+        List<Partition> partitions,
+        List<MirrorComparison> comparisons) {
+
+    /** Creates a topic without comparisons. */
+    public MirrorTopic(
+            String name,
+            String sourceName,
+            State state,
+            int partitionCount,
+            OptionalLong lag,
+            OptionalLong behindMillis,
+            int groups,
+            String problem,
+            List<String> skippedSettings,
+            List<Partition> partitions) {
+        this(
+                name,
+                sourceName,
+                state,
+                partitionCount,
+                lag,
+                behindMillis,
+                groups,
+                problem,
+                skippedSettings,
+                partitions,
+                List.of());
+    }
 
     /** Who writes to the topic. */
     public enum State {

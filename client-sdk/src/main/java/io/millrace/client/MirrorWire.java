@@ -40,7 +40,9 @@ final class MirrorWire {
         return new LinkDescription(
                 link(wire.getLink()),
                 wire.getProblem(),
-                wire.getTopicsList().stream().map(MirrorWire::topic).toList());
+                wire.getTopicsList().stream().map(MirrorWire::topic).toList(),
+                wire.getWarningsList().stream().distinct().toList(),
+                List.copyOf(wire.getAclCommandsList()));
     }
 
     static Mirrors.Promotion promotion(PromoteTopicsResponse wire) {
@@ -49,7 +51,8 @@ final class MirrorWire {
                 wire.getBlockersList().stream()
                         .map(one -> new Mirrors.Blocker(one.getTopic(), one.getReason()))
                         .toList(),
-                List.copyOf(wire.getWarningsList()));
+                List.copyOf(wire.getWarningsList()),
+                wire.getComparisonsList().stream().map(MirrorWire::comparison).toList());
     }
 
     static TopicDescription.Mirror mirror(TopicMirror wire) {
@@ -68,7 +71,25 @@ final class MirrorWire {
                 wire.getGroups(),
                 wire.getProblem(),
                 List.copyOf(wire.getSkippedSettingsList()),
-                wire.getPartitionsList().stream().map(MirrorWire::partition).toList());
+                wire.getPartitionsList().stream().map(MirrorWire::partition).toList(),
+                wire.getComparisonsList().stream().map(MirrorWire::comparison).toList());
+    }
+
+    private static MirrorComparison comparison(io.millrace.v1.MirrorComparison wire) {
+        return new MirrorComparison(
+                switch (wire.getKind()) {
+                    case TOPIC -> MirrorComparison.Kind.TOPIC;
+                    case CONSUMER_GROUP, UNRECOGNIZED -> MirrorComparison.Kind.CONSUMER_GROUP;
+                    case SHARE_GROUP -> MirrorComparison.Kind.SHARE_GROUP;
+                },
+                wire.getTopic(),
+                wire.getGroup(),
+                optional(wire.hasSourceOffset(), wire.getSourceOffset()),
+                optional(wire.hasTargetOffset(), wire.getTargetOffset()),
+                wire.getState() == io.millrace.v1.MirrorComparison.State.UNRECOGNIZED
+                        ? MirrorComparison.State.UNKNOWN
+                        : MirrorComparison.State.valueOf(wire.getState().name()),
+                wire.getDetail());
     }
 
     private static MirrorTopic.State state(io.millrace.v1.MirrorTopic.State wire) {

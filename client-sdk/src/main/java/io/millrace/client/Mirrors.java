@@ -44,13 +44,32 @@ public final class Mirrors {
      *
      * @param promoted the requested topics that are writable now, with their partitions
      * @param blockers why the others are not
-     * @param warnings of {@link #failOverAll}: the source's matching topics that are not mirrored, as far as they are known
+     * @param warnings of {@link #failOverAll}: the source's matching topics that are not mirrored, as far as they are known.
+     *     Of a promotion: the accepted differences, and the {@linkplain LinkDescription#warnings link's warnings}
+     * @param comparisons the topics and their groups, as this promotion last compared them
      */
-    public record Promotion(List<MirrorTopic> promoted, List<Blocker> blockers, List<String> warnings) {
+    public record Promotion(
+            List<MirrorTopic> promoted,
+            List<Blocker> blockers,
+            List<String> warnings,
+            List<MirrorComparison> comparisons) {
+        /** Creates a result without comparisons. */
+        public Promotion(List<MirrorTopic> promoted, List<Blocker> blockers, List<String> warnings) {
+            this(promoted, blockers, warnings, List.of());
+        }
+
         /** Whether all requested topics are writable. */
         public boolean isComplete() {
             return blockers.isEmpty();
         }
+    }
+
+    /** What a promotion does about groups that are {@linkplain MirrorComparison.State#DIFFERENT different}. */
+    public enum OnDifference {
+        /** Their topics are not promoted. */
+        BLOCK,
+        /** Their topics are promoted, although the groups may lose or repeat records. */
+        ACCEPT
     }
 
     /** A reason why a topic was not promoted. */
@@ -106,7 +125,7 @@ public final class Mirrors {
         while (page.getHasMore()) {
             request.setAfter(page.getTopics(page.getTopicsCount() - 1).getName());
             page = brokers.call(MirrorCalls.DESCRIBE, request.build());
-            all.addAllTopics(page.getTopicsList());
+            all.addAllTopics(page.getTopicsList()).addAllWarnings(page.getWarningsList());
         }
         return MirrorWire.description(all.build());
     }
@@ -157,12 +176,30 @@ public final class Mirrors {
      * least ten seconds.
      */
     public Promotion promote(String link, List<String> topics) {
-        return MirrorWire.promotion(awaited(MirrorCalls.PROMOTE, some(link, topics)));
+        return promote(link, topics, OnDifference.BLOCK);
+    }
+
+    /** As {@link #promote(String, List)}, and can accept differences. */
+    public Promotion promote(String link, List<String> topics, OnDifference onDifference) {
+        return promotion(some(link, topics), onDifference);
     }
 
     /** As {@link #promote}, for all topics that the link has created. */
     public Promotion promoteAll(String link) {
-        return MirrorWire.promotion(awaited(MirrorCalls.PROMOTE, all(link)));
+        return promoteAll(link, OnDifference.BLOCK);
+    }
+
+    /** As {@link #promoteAll(String)}, and can accept differences. */
+    public Promotion promoteAll(String link, OnDifference onDifference) {
+        return promotion(all(link), onDifference);
+    }
+
+    private Promotion promotion(PromoteTopicsRequest request, OnDifference onDifference) {
+        return MirrorWire.promotion(awaited(
+                MirrorCalls.PROMOTE,
+                request.toBuilder()
+                        .setAcceptDifferences(onDifference == OnDifference.ACCEPT)
+                        .build()));
     }
 
     /** Makes topics writable without contacting the source. Records that were not copied are missing. Idempotent. */

@@ -141,8 +141,9 @@ class MirrorSourceTest {
                 .containsEntry("retention.millis", "90000")
                 .containsEntry("max.batch.bytes", "1048576")
                 .doesNotContainKeys("backup", "local.retention.bytes");
-        assertThat(settings.skipped()).containsOnlyKeys("segment.ms");
-        assertThat(source.groups()).containsExactly("billing");
+        assertThat(settings.skipped()).containsOnlyKeys("segment.ms", "max.message.bytes");
+        assertThat(settings.allowsLargerBatches()).isTrue();
+        assertThat(source.groups()).containsOnlyKeys("billing");
         assertThat(source.offsets(List.of("billing"), true).values())
                 .isEqualTo(Map.of("billing", Map.of(ORDERS, new MirrorSource.Committed(1, -1, "note"))));
         assertThat(source.assignedTopics(List.of("billing", "missing")).values())

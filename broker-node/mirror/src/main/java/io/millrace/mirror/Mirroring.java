@@ -21,6 +21,7 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.FailoverWarningsRequest;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.mirror.control.LinkPreview;
 import io.millrace.mirror.control.LinkReport;
 import io.millrace.mirror.control.LinkServices;
 import io.millrace.mirror.control.Promotion;
@@ -75,10 +76,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
                 false);
         throwIf(MirrorChanges.creationFault(services.image(), wanted));
         LinkEntry link = wanted.withSourceClusterId(probe.clusterId(wanted));
-        LinkDescription preview;
-        try (MirrorSource source = services.open(link.name(), link.source())) {
-            preview = LinkReport.preview(link, services.image(), source);
-        }
+        LinkDescription preview = new LinkPreview(services, link).describe(request.getDryRun());
         if (!request.getDryRun()) {
             var unused = services.metadata().changeMirrors(MirrorCommands.putLink(link, null));
         }

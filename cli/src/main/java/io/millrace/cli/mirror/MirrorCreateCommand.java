@@ -1,7 +1,7 @@
 package io.millrace.cli.mirror;
 
 import io.millrace.cli.command.ExitCode;
-import io.millrace.cli.command.ListingCommand;
+import io.millrace.cli.output.Legible;
 import io.millrace.client.LinkDescription;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.Mirrors;
@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
             "  millrace mirror create old --source kafka-prod --topics '*' --groups '*'",
             "  millrace mirror create west --source west --topics orders --prefix west."
         })
-final class MirrorCreateCommand extends ListingCommand {
+final class MirrorCreateCommand extends ComparingCommand {
     @Parameters(index = "0", paramLabel = "LINK", description = "Link name.")
     private String link = "";
 
@@ -54,7 +54,10 @@ final class MirrorCreateCommand extends ListingCommand {
     @Option(names = "--prefix", paramLabel = "TEXT", description = "Put this before the name of each mirrored topic.")
     private String prefix = "";
 
-    @Option(names = "--dry-run", description = "Connect to the source and list the matching topics. Change nothing.")
+    @Option(
+            names = "--dry-run",
+            description = "List the matching topics and groups, try to read each partition, and print the commands that"
+                    + " recreate the source's ACLs. Change nothing.")
     private boolean isDryRun;
 
     @Override
@@ -71,7 +74,15 @@ final class MirrorCreateCommand extends ListingCommand {
         } else {
             print(MirrorReport.plan(result.topics()));
             result.topics().forEach(topic -> MirrorReport.skippedSettings(topic).forEach(this::print));
+            printSidesOf(result.topics());
         }
+        if (!result.aclCommands().isEmpty()) {
+            print("");
+            print("# These commands recreate the source's ACLs. The link copies no users and no ACLs.");
+            result.aclCommands().forEach(command -> print(Legible.text(command)));
+            print("");
+        }
+        printWarnings(result.warnings());
         print(
                 isDryRun
                         ? "dry run: nothing was changed"

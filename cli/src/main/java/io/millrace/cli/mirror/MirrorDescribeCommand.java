@@ -1,7 +1,6 @@
 package io.millrace.cli.mirror;
 
 import io.millrace.cli.command.ExitCode;
-import io.millrace.cli.command.ListingCommand;
 import io.millrace.client.LinkDescription;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MirrorTopic;
@@ -16,7 +15,8 @@ import picocli.CommandLine.Parameters;
         header = "Show how far each topic of a link is behind, and what blocks it.",
         description =
                 "LAG is the number of offsets that are not copied yet. BEHIND is the time since the topic was last"
-                        + " caught up; it grows while the source does not respond. Requires the monitor permission.",
+                        + " caught up; it grows while the source does not respond. A second table compares each topic"
+                        + " and group with the source; its offsets are sums over the partitions. Requires the monitor permission.",
         footer = {
             "",
             "Examples:",
@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
             "  millrace mirror describe old orders",
             "  millrace mirror describe old -o json | jq '[.topics[].lag] | add'"
         })
-final class MirrorDescribeCommand extends ListingCommand {
+final class MirrorDescribeCommand extends ComparingCommand {
     @Parameters(index = "0", paramLabel = "LINK", description = "Link name.")
     private String link = "";
 
@@ -43,6 +43,7 @@ final class MirrorDescribeCommand extends ListingCommand {
             } else {
                 showHeading(mirrors.describe(link));
                 show(mirror);
+                printSides(mirror.comparisons());
             }
         }
         return ExitCode.OK;
@@ -64,6 +65,8 @@ final class MirrorDescribeCommand extends ListingCommand {
                 .findFirst()
                 .ifPresent(one -> print("For the offsets of each partition, run 'millrace mirror describe " + link + " "
                         + one.name() + "'."));
+        printSidesOf(description.topics());
+        printWarnings(description.warnings());
     }
 
     private void showHeading(LinkDescription description) {

@@ -36,10 +36,10 @@ final class MirrorFailoverCommand extends PromotionCommand {
             printError("note: records that the source received after its last response are missing too");
         }
         try {
-            return report(result, "run the command again");
+            return report(result, MirrorReport::failover, "run the command again");
         } finally {
             if (isForAll) {
-                MirrorReport.warnings(result).forEach(this::printError);
+                printWarnings(result.warnings());
                 printError(
                         "note: --all covers only the topics that the link has created; check whether your clients use other topics");
             }

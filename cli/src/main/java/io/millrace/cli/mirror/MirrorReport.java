@@ -6,6 +6,7 @@ import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.Table;
 import io.millrace.client.Link;
 import io.millrace.client.LinkDescription;
+import io.millrace.client.MirrorComparison;
 import io.millrace.client.MirrorTopic;
 import io.millrace.client.Mirrors;
 import java.time.Duration;
@@ -73,6 +74,19 @@ final class MirrorReport {
         return table;
     }
 
+    static Table sides(List<MirrorComparison> comparisons) {
+        Table table = new Table("KIND", "TOPIC", "GROUP", ">SOURCE", ">HERE", "STATE", "DETAIL");
+        comparisons.forEach(one -> table.row(
+                one.kind(),
+                one.topic(),
+                Words.orDash(one.group()),
+                count(one.sourceOffset()),
+                count(one.targetOffset()),
+                one.state(),
+                one.detail()));
+        return table;
+    }
+
     static List<String> skippedSettings(MirrorTopic topic) {
         return topic.skippedSettings().isEmpty()
                 ? List.of()
@@ -94,12 +108,21 @@ final class MirrorReport {
 
     /** Returns a line for each promoted partition, with the source's offsets that it lacks. */
     static List<String> promotion(MirrorTopic topic) {
+        return writable(topic, false);
+    }
+
+    /** As {@link #promotion}. If a mirror was caught up, the time of the source's last response is the only measure of the loss. */
+    static List<String> failover(MirrorTopic topic) {
+        return writable(topic, true);
+    }
+
+    private static List<String> writable(MirrorTopic topic, boolean isFailover) {
         List<String> lines = new ArrayList<>();
         for (MirrorTopic.Partition one : topic.partitions()) {
             String name = topic.name() + "/" + one.partition();
             if (one.promotionOffset().isPresent()) {
                 long from = one.promotionOffset().getAsLong();
-                lines.add(name + " is writable from " + from + "." + missing(from, one));
+                lines.add(name + " is writable from " + from + "." + missing(from, one, isFailover));
             } else if (topic.state() == MirrorTopic.State.PROMOTED
                     && one.logEnd().isEmpty()) {
                 lines.add(name + " is promoted, but its leader did not report from which offset.");
@@ -109,15 +132,16 @@ final class MirrorReport {
     }
 
     /** The source may have got more records after it was last seen, so the range is a lower bound. */
-    private static String missing(long from, MirrorTopic.Partition partition) {
+    private static String missing(long from, MirrorTopic.Partition partition, boolean isFailover) {
         if (partition.sourceEnd().isEmpty()) {
             return " The source's end is unknown.";
         }
         long end = partition.sourceEnd().getAsLong();
-        return end > from
-                ? " At least " + from + "-" + (end - 1) + " are missing (source seen " + time(partition.sourceSeen())
-                        + ")."
-                : "";
+        String seen = " (source seen " + time(partition.sourceSeen()) + ").";
+        if (end > from) {
+            return " At least " + from + "-" + (end - 1) + " are missing" + seen;
+        }
+        return isFailover ? " It was caught up" + seen : "";
     }
 
     static List<String> blockers(Mirrors.Promotion promotion) {
@@ -126,10 +150,8 @@ final class MirrorReport {
                 .toList();
     }
 
-    static List<String> warnings(Mirrors.Promotion promotion) {
-        return promotion.warnings().stream()
-                .map(one -> Legible.text("warning: " + one))
-                .toList();
+    static List<String> warnings(List<String> warnings) {
+        return warnings.stream().map(one -> Legible.text("warning: " + one)).toList();
     }
 
     static List<String> comparison(String topic, Mirrors.Comparison result) {

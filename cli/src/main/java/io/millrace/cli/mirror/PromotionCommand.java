@@ -2,16 +2,17 @@ package io.millrace.cli.mirror;
 
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
-import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.output.Figures;
+import io.millrace.client.MirrorTopic;
 import io.millrace.client.Mirrors;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** A command that makes mirrored topics writable. */
-abstract class PromotionCommand extends ListingCommand {
+abstract class PromotionCommand extends ComparingCommand {
     @Parameters(index = "0", paramLabel = "LINK", description = "Link name.")
     protected String link = "";
 
@@ -27,11 +28,13 @@ abstract class PromotionCommand extends ListingCommand {
     }
 
     /** Prints from which offsets the topics are writable, and fails if one is not. */
-    protected final ExitCode report(Mirrors.Promotion result, String advice) {
+    protected final ExitCode report(
+            Mirrors.Promotion result, Function<MirrorTopic, List<String>> lines, String advice) {
         if (isForScripts()) {
             printValue(result);
         } else {
-            result.promoted().forEach(topic -> MirrorReport.promotion(topic).forEach(this::print));
+            result.promoted().forEach(topic -> lines.apply(topic).forEach(this::print));
+            printSides(result.comparisons());
         }
         if (!result.isComplete()) {
             MirrorReport.blockers(result).forEach(this::printError);

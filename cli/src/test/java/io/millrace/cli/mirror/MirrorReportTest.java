@@ -52,10 +52,16 @@ class MirrorReportTest {
     @Test
     void namesTheTopicsThatAFailoverHasLeftOut() {
         Mirrors.Promotion failover = new Mirrors.Promotion(List.of(), List.of(), List.of("topic \033[2Jb is missing"));
-        assertThat(MirrorReport.warnings(failover))
+        assertThat(MirrorReport.warnings(failover.warnings()))
                 .singleElement()
                 .asString()
                 .doesNotContain("\033")
                 .startsWith("warning: topic ");
+    }
+
+    @Test
+    void aFailoverOfACaughtUpMirrorSaysWhenTheSourceWasSeen() {
+        assertThat(MirrorReport.failover(topic(MirrorTopic.State.PROMOTED, promoted(0, 40, OptionalLong.of(40)))))
+                .containsExactly("orders/0 is writable from 40. It was caught up (source seen 2026-03-01T08:00:02Z).");
     }
 }

@@ -96,7 +96,9 @@ class MirrorCommandsTest {
         run(west, 5, "mirror create old --source ../east --topics *");
         assertThat(run(west, 5, "mirror create old --source absent --topics *")).contains("absent.properties");
         String create = "mirror create old --source east --topics orders,pay* --groups *";
-        assertThat(run(west, 0, create + " --dry-run")).contains("orders", "payments", "nothing was changed");
+        assertThat(run(west, 0, create + " --dry-run"))
+                .contains("orders", "payments", "nothing was changed")
+                .containsPattern("consumer-group +orders +billing +1 +- +copying");
         assertThat(json(west, "mirror list")).isEmpty();
         assertThat(run(west, 0, create)).contains("created link old");
         assertThat(run(west, 0, "mirror list")).containsPattern("old +active +east +default +orders,pay\\* +\\*");
@@ -122,7 +124,9 @@ class MirrorCommandsTest {
         assertThat(run(west, 4, "mirror promote old orders")).contains("orders: ", "read-only");
         assertThat(run(east, 0, "topic alter orders --read-only")).contains("topic orders is read-only");
         assertThat(run(east, 0, "topic describe orders")).contains("read-only    yes");
-        assertThat(run(west, 0, "mirror promote old orders --wait 2m")).contains("orders/0 is writable from 2.\n");
+        assertThat(run(west, 0, "mirror promote old orders --wait 2m"))
+                .contains("orders/0 is writable from 2.\n")
+                .containsPattern("consumer-group +orders +billing +1 +1 +equal");
         assertThat(produce(west, "orders", "three\n").exitCode()).isZero();
         assertThat(run(east, 0, "topic alter orders --writable")).contains("topic orders is writable");
     }

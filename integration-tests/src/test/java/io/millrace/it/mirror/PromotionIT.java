@@ -9,6 +9,7 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MirrorTopic;
 import io.millrace.client.Mirrors;
+import io.millrace.client.NewLink;
 import io.millrace.it.cluster.Breakpoint;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Meanwhile;
@@ -19,7 +20,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -65,7 +70,13 @@ final class PromotionIT {
     @BeforeAll
     static void start() throws IOException {
         debugPorts = FreePorts.take(3);
-        migration = new Migration(directory, 3, kafka -> kafka);
+        migration = new Migration(
+                directory,
+                3,
+                kafka -> kafka.with(
+                        "share.coordinator.state.topic.replication.factor=1",
+                        "share.coordinator.state.topic.min.isr=1",
+                        "share.coordinator.state.topic.num.partitions=1"));
         source = migration.source;
         for (int id = 1; id <= 3; id++) {
             migration.cluster.runUnder(id, Breakpoint.wrapper(debugPorts.get(id - 1)));
@@ -124,6 +135,35 @@ final class PromotionIT {
                 () -> assertThat(migration.mirrors().describe(name, name).problem())
                         .contains(end + "-" + (end + 4)));
         assertThat(migration.partitions(name).get(0).logEnd()).isEqualTo(end);
+    }
+
+    @Test
+    void unreadRecordsBeyondTheRetentionBlockButOtherGroupsDoNot() {
+        String name = "unread";
+        source.createTopic(name, 1, "retention.bytes=1024");
+        var unused = migration
+                .mirrors()
+                .create(NewLink.of(name, Migration.SOURCE).topics(name).groups("*"));
+        for (int first = 0; first < 400; first += 200) {
+            source.write(name, first, 200);
+            migration.awaitCopied(name);
+        }
+        source.commit("", name, List.of(400L));
+        source.commit("slow", name, List.of(0L));
+        TopicPartition partition = new TopicPartition(name, 0);
+        eventually("the share group")
+                .ignoreExceptions()
+                .untilAsserted(() -> get(source.admin
+                        .alterShareGroupOffsets("workers", Map.of(partition, 399L))
+                        .all()));
+        assertRefused(name, "unread records", "group slow is at offset 0 of partition 0 here, and retention");
+
+        source.commit("slow", name, List.of(400L));
+        migration.promote(name, name);
+        var copied = migration.target().admin.listShareGroupOffsets(Map.of("workers", new ListShareGroupOffsetsSpec()));
+        assertThat(get(copied.partitionsToOffsetInfo("workers")).values())
+                .map(SharePartitionOffsetInfo::startOffset)
+                .containsExactly(399L);
     }
 
     @ParameterizedTest

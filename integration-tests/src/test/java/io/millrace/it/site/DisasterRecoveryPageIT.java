@@ -90,7 +90,7 @@ class DisasterRecoveryPageIT {
             List<Access.Rule> noGroup = deny(Access.Kind.GROUP, "billing", Access.Operation.DESCRIBE);
             east.client().access().addRules(noGroup);
             east.admin().setReadOnly("orders", true);
-            awaitBlocker(west, east, "group/billing");
+            awaitBlocker(west, east, "group billing cannot be read");
 
             List<Access.Rule> noQueue = deny(Access.Kind.QUEUE, "jobs", Access.Operation.READ);
             east.client().access().addRules(noQueue);

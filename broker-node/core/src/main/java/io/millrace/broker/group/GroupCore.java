@@ -28,6 +28,7 @@ public record GroupCore(
         GroupAdmin admin,
         ClassicGroups classic,
         ShareGroups shares,
+        ShareCopies shareCopies,
         GroupSettings settings,
         GroupExpiry expiry) {
 
@@ -70,14 +71,18 @@ public record GroupCore(
                 new GroupAdmin(partitions, home, look, commands, positions, coordinator, link, shares, nanos);
         GroupExpiry expiry = new GroupExpiry(home, admin, time, nanos);
         commands.groupLimit().reclaimBy(expiry::reclaim);
+        ClassicGroups classic = new ClassicGroups(
+                partitions, home, commands, positions, coordinator, link, shares, memory, random, nanos);
+        ShareCopies copies = new ShareCopies(classic);
+        copies.register();
         return new GroupCore(
                 new Positions(partitions, groups, fetches, nanos),
                 coordinator,
                 look,
                 admin,
-                new ClassicGroups(
-                        partitions, home, commands, positions, coordinator, link, shares, memory, random, nanos),
+                classic,
                 shares,
+                copies,
                 settings,
                 expiry);
     }

@@ -61,7 +61,7 @@ public enum GroupSetting {
     }
 
     /** Returns the stored form of a value, which is empty for null. Faults: INVALID_CONFIG. */
-    static String normalize(String key, @Nullable String value) {
+    public static String normalize(String key, @Nullable String value) {
         GroupSetting setting = Stream.of(values())
                 .filter(one -> one.key.equals(key))
                 .findAny()

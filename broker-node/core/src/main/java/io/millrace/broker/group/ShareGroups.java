@@ -2,12 +2,14 @@ package io.millrace.broker.group;
 
 import com.google.common.util.concurrent.Striped;
 import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.group.HomeGroups.HomeGroup;
 import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
@@ -18,6 +20,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.GroupMembers;
 import io.millrace.replication.state.Group;
+import io.millrace.replication.state.row.MembersRow;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -37,6 +40,9 @@ import org.jspecify.annotations.Nullable;
 public final class ShareGroups {
     /** The protocol type in the stored members of a share group. */
     public static final String PROTOCOL = "share";
+
+    /** The metadata has the name of a share group once for each of its topics. */
+    public static final int MAX_NAME_LENGTH = 249;
 
     private final HomeGroups groups;
     private final ClassicLink link;
@@ -62,8 +68,21 @@ public final class ShareGroups {
         return group.hasConsumer() && group.getProtocolType().equals(PROTOCOL);
     }
 
+    /** @param stored null: the group never had members of Kafka's protocol */
+    public static boolean isShare(MembersRow.@Nullable Stored stored) {
+        try {
+            return stored != null && isShare(GroupMembers.parseFrom(stored.members()));
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("cannot parse the stored members of the group", e);
+        }
+    }
+
     /** Returns the LIVE queue of a group on a topic, with the group's settings. The rights must have been checked. */
     public Named prepare(QualifiedName name, String topic, long deadlineNanos) {
+        return prepare(name, topic, true, deadlineNanos);
+    }
+
+    private Named prepare(QualifiedName name, String topic, boolean isUsed, long deadlineNanos) {
         Lock lock = lock(name, deadlineNanos);
         try {
             HomeGroup known = groups.get(name);
@@ -79,7 +98,36 @@ public final class ShareGroups {
                     name.name(),
                     groups.partitions().topic(Caller.BROKER.in(name.namespace()), topic),
                     terms,
+                    isUsed,
                     deadlineNanos);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Replaces the start offsets of a group on a mirror, unless the group has used its queue here. The lock keeps a member
+     * from starting meanwhile.
+     *
+     * @param offsets by partition; empty: the copy is deleted
+     */
+    void copy(QualifiedName name, UUID topicId, Map<Integer, Long> offsets, long deadlineNanos) {
+        Lock lock = lock(name, deadlineNanos);
+        try {
+            Topic topic =
+                    groups.partitions().currentImage(GroupName.resource(name)).topic(topicId);
+            if (topic == null) {
+                throw ShareQueues.notReady(GroupName.resource(name));
+            }
+            QueueEntry known = ShareQueues.find(topic, name.name());
+            if (!topic.mode().isMirrored() || (known != null && !known.mirrored())) {
+                return;
+            }
+            if (!offsets.isEmpty()) {
+                queues.importOffsets(prepare(name, topic.name(), false, deadlineNanos), offsets, deadlineNanos);
+            } else if (known != null) {
+                queues.delete(new Named(topic, known), deadlineNanos);
+            }
         } finally {
             lock.unlock();
         }
@@ -94,7 +142,9 @@ public final class ShareGroups {
     }
 
     void applySettings(QualifiedName name, long deadlineNanos) {
-        live(name).forEach(queue -> prepare(name, queue.topic().name(), deadlineNanos));
+        live(name)
+                .forEach(queue ->
+                        prepare(name, queue.topic().name(), !queue.queue().mirrored(), deadlineNanos));
     }
 
     private List<Named> live(QualifiedName name) {

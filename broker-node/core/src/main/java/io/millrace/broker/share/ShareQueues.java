@@ -8,6 +8,8 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.Router;
@@ -26,7 +28,10 @@ import io.millrace.internal.v1.ShareOffsetsRequest;
 import io.millrace.internal.v1.ShareOffsetsResponse;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
+import io.millrace.replication.state.queue.QueueResult;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -80,11 +85,17 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
     /** What a group's settings say about its queues. */
     public record Terms(boolean atStart, int leaseMillis, int maxDeliveries) {}
 
-    /** Returns the LIVE queue of a group on a topic, which is created or changed if necessary. */
-    public Named ensure(String group, Topic topic, Terms terms, long deadlineNanos) {
+    /**
+     * Returns the LIVE queue of a group on a topic, which is created or changed if necessary.
+     *
+     * @param isUsed whether the group uses the queue in this cluster, which ends a link's copy. Otherwise a new queue is
+     *     such a copy
+     */
+    public Named ensure(String group, Topic topic, Terms terms, boolean isUsed, long deadlineNanos) {
         QueueEntry queue = find(topic, group);
         if (queue == null) {
-            queue = newQueue(group, topic, terms);
+            QueueEntry created = newQueue(group, topic, terms);
+            queue = isUsed ? created : created.asCopy();
         }
         if (queue.state() == QueueEntry.State.DELETING) {
             throw notReady(topic.resource());
@@ -93,7 +104,8 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
             admin.add(topic, queue, deadlineNanos);
             queue = queue.withState(QueueEntry.State.LIVE);
         }
-        QueueEntry wanted = queue.withSettings(queue.settings().withLease(terms.leaseMillis(), terms.maxDeliveries()));
+        QueueEntry wanted = queue.withSettings(queue.settings().withLease(terms.leaseMillis(), terms.maxDeliveries()))
+                .withMirrored(queue.mirrored() && !isUsed);
         if (!wanted.equals(queue)) {
             admin.metadata().topics().putQueue(topic.id(), wanted);
         }
@@ -131,6 +143,21 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
 
     private static String namePart(String name) {
         return Ascii.truncate(TopicName.withLegalCharacters(name), NAME_PART_LENGTH, "");
+    }
+
+    /** Replaces the start offsets of a link's copy. A partition that is no longer a mirror refuses that. */
+    public void importOffsets(Named copy, Map<Integer, Long> offsets, long deadlineNanos) {
+        List<ItemResult<QueueResult>> results = Parallel.each(List.copyOf(offsets.entrySet()), offset -> {
+            PartitionId id = Partitions.idOf(copy.topic(), offset.getKey());
+            var command = new ShardCommand.OnQueue(
+                    id, copy.queue().id(), new QueueChange.Import(offset.getValue(), List.of(), 0));
+            return admin.commands()
+                    .execute(id, command, copy.queue().resource(), deadlineNanos)
+                    .result();
+        });
+        if (!results.stream().allMatch(result -> result.get() instanceof QueueResult.Imported)) {
+            throw notReady(copy.queue().resource());
+        }
     }
 
     /** Deletes a queue with its dead messages. */

@@ -19,6 +19,7 @@ import io.millrace.kafka.api.message.LinkFields;
 import io.millrace.kafka.api.message.ResponseItems;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
+import io.millrace.kafka.link.ExpectedTopics;
 import io.millrace.kafka.link.LinkDetails;
 import java.util.Collection;
 import java.util.HashMap;
@@ -229,13 +230,17 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
      */
     private Map<String, Fault> createMissing(Call call, List<MetadataRequestTopic> wanted) {
         int partitions = core.config().defaults().kafkaPartitions();
-        List<Topics.Request> missing = wanted.stream()
+        List<String> names = wanted.stream()
                 .filter(topic -> isMissing(call, topic))
-                .map(topic -> new Topics.Request(topic.name(), partitions, 0, Placement.MODULO, Map.of(), ""))
+                .map(MetadataRequestTopic::name)
+                .toList();
+        Map<String, Fault> faults = new HashMap<>(ExpectedTopics.faults(core.core(), call.caller(), names));
+        List<Topics.Request> missing = names.stream()
+                .filter(name -> !faults.containsKey(name))
+                .map(name -> new Topics.Request(name, partitions, 0, Placement.MODULO, Map.of(), ""))
                 .toList();
         List<ItemResult<Topic>> results =
                 core.core().topics().createAll(call.caller(), missing, false, core.deadline(0));
-        Map<String, Fault> faults = new HashMap<>();
         for (int i = 0; i < missing.size(); i++) {
             Fault fault = results.get(i).fault();
             if (fault != null && fault.code() != ErrorCode.TOPIC_ALREADY_EXISTS) {

@@ -51,9 +51,6 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
     /** The heap for an assignment in a request, without its bytes. */
     private static final long ASSIGNMENT_BYTES = 128;
 
-    /** The metadata has the name of a share group once for each of its topics. */
-    private static final int MAX_SHARE_NAME_LENGTH = 249;
-
     private static final long READ_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final ClassicGroups groups;
@@ -284,11 +281,11 @@ public final class KafkaGroupCoordinator implements ClassicLink.Coordinator {
     }
 
     private void checkNewShare(QualifiedName name) {
-        if (name.name().length() > MAX_SHARE_NAME_LENGTH) {
+        if (name.name().length() > ShareGroups.MAX_NAME_LENGTH) {
             throw Faults.failed(
                     ErrorCode.INVALID_GROUP_NAME,
                     GroupName.resource(name),
-                    "The name of a share group must have at most " + MAX_SHARE_NAME_LENGTH + " characters.");
+                    "The name of a share group must have at most " + ShareGroups.MAX_NAME_LENGTH + " characters.");
         }
         if (groups.hasPositions(name, thread.deadline(READ_NANOS))) {
             throw ShareGroups.otherKind(name);

@@ -1,10 +1,13 @@
 package io.millrace.kafka.source;
 
+import io.millrace.broker.access.Rule;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.PartitionDetails;
 import io.millrace.mirror.source.Answers;
 import io.millrace.mirror.source.EpochEnd;
 import io.millrace.mirror.source.MirrorSource;
+import io.millrace.mirror.source.MirrorSource.GroupKind;
 import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourcePartition;
 import io.millrace.mirror.source.SourceReader;
@@ -24,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -155,8 +159,28 @@ final class KafkaSource implements MirrorSource {
     }
 
     @Override
-    public List<String> groups() {
+    public SourceCluster topics(Collection<String> names) {
+        return metadata(names);
+    }
+
+    @Override
+    public Map<String, GroupKind> groups() {
         return withAdmin(SourceAdmin::groups);
+    }
+
+    @Override
+    public Answers<String, Map<SourcePartition, Committed>> shareOffsets(Collection<String> groups) {
+        return withAdmin(connected -> connected.shareOffsets(groups));
+    }
+
+    @Override
+    public Answers<String, Map<String, String>> groupSettings(Predicate<String> matches) {
+        return withAdmin(connected -> connected.groupSettings(matches));
+    }
+
+    @Override
+    public Answers<String, Rule> rules(Namespace namespace) {
+        return withAdmin(connected -> connected.rules(namespace));
     }
 
     @Override

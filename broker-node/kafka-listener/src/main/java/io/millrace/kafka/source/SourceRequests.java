@@ -97,7 +97,8 @@ final class SourceRequests {
                                     .setFetchOffset(query.offset())
                                     .setPartitionMaxBytes(query.maxBytes()));
                 }
-                if (version >= FIRST_FETCH_WITH_TAGS) {
+                // A dry run has no cluster id. It stores no record, so the source need not remember it.
+                if (version >= FIRST_FETCH_WITH_TAGS && !link.getClusterId().isEmpty()) {
                     LinkFields.add(data, link);
                 }
                 return new FetchRequest(data, version);

@@ -45,9 +45,14 @@ public final class GroupName {
         return text.getBytes(StandardCharsets.UTF_8).length;
     }
 
-    public static String resource(String group) {
+    /** Returns a name for messages: shortened, and without control characters. */
+    public static String shown(String group) {
         String shown = group.length() <= SHOWN_CHARACTERS ? group : group.substring(0, SHOWN_CHARACTERS) + "…";
-        return "group/" + CONTROL.matcher(shown).replaceAll("?");
+        return CONTROL.matcher(shown).replaceAll("?");
+    }
+
+    public static String resource(String group) {
+        return "group/" + shown(group);
     }
 
     /** Errors name a group without its namespace, which is the caller's own. */

@@ -7,11 +7,14 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.mirror.MirrorChanges;
 import io.millrace.broker.metadata.replica.MetadataLeadership;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.periodic.TaskScheduler;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.internal.v1.ExpectedTopicsRequest;
+import io.millrace.internal.v1.ExpectedTopicsResponse;
 import io.millrace.internal.v1.FailoverWarningsRequest;
 import io.millrace.internal.v1.FailoverWarningsResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
@@ -21,6 +24,7 @@ import io.millrace.v1.PromoteTopicsRequest;
 import io.millrace.v1.PromoteTopicsResponse;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -43,11 +47,15 @@ public final class LinkController implements AutoCloseable {
     /** A promotion occupies a thread for calls between brokers for many seconds. */
     private static final int MAX_PROMOTIONS = 4;
 
+    /** So does a lookup of topics at a source that has just stopped responding. */
+    private static final int MAX_LOOKUPS = 2;
+
     private final LinkServices services;
     private final ControllerRuntime<LinkWorkers> runtime;
     private final Consumer<List<Metrics.Labelled>> lateRecords;
     private final Consumer<List<Metrics.Labelled>> positionsAges;
     private final Semaphore promotions = new Semaphore(MAX_PROMOTIONS);
+    private final Semaphore lookups = new Semaphore(MAX_LOOKUPS);
 
     /** Closed workers whose last round may still run. */
     private final Set<LinkWorker> ending = ConcurrentHashMap.newKeySet();
@@ -66,6 +74,7 @@ public final class LinkController implements AutoCloseable {
         handlers.register(PeerServiceGrpc.getDescribeLinkMethod(), (request, deadline) -> describe(request));
         handlers.register(PeerServiceGrpc.getPromoteTopicsMethod(), (request, deadline) -> promote(request));
         handlers.register(PeerServiceGrpc.getFailoverWarningsMethod(), (request, deadline) -> warnings(request));
+        handlers.register(PeerServiceGrpc.getExpectedTopicsMethod(), (request, deadline) -> expected(request));
     }
 
     public void start(PeriodicTasks tasks) {
@@ -98,6 +107,21 @@ public final class LinkController implements AutoCloseable {
         return FailoverWarningsResponse.newBuilder()
                 .addAllWarnings(report(worker, List.of()).failoverWarnings(services.image()))
                 .build();
+    }
+
+    private ExpectedTopicsResponse expected(ExpectedTopicsRequest request) {
+        Collection<LinkWorker> workers = runtime.require().refresh().values();
+        if (!lookups.tryAcquire()) {
+            throw Faults.unavailable("link", "The links are looking up other topics. Try again.");
+        }
+        try {
+            ExpectedTopicsResponse.Builder response = ExpectedTopicsResponse.newBuilder();
+            workers.forEach(worker -> response.addAllTopics(
+                    worker.expected(new Namespace(request.getNamespace()), request.getTopicsList())));
+            return response.build();
+        } finally {
+            lookups.release();
+        }
     }
 
     private LinkReport report(LinkWorker worker, List<Topic> topics) {

@@ -40,7 +40,7 @@ record LinkPage(List<Topic> created, List<SourceTopic> pending, boolean hasMore)
         Map<String, SourceTopic> allPending = new HashMap<>();
         if (source != null) {
             new LinkPlan(link, image, source)
-                    .pending()
+                    .uncreated()
                     .forEach(topic -> allPending.put(link.target(topic.name()).name(), topic));
         }
         SortedSet<String> names = new TreeSet<>(allCreated.keySet());

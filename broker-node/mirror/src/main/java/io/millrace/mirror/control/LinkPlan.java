@@ -3,6 +3,7 @@ package io.millrace.mirror.control;
 import com.google.common.base.Ascii;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
@@ -27,7 +28,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Compares the topics of a link with those of its source, and decides what must change. Pure. */
@@ -51,10 +56,38 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
                 .toList();
     }
 
+    /**
+     * Adds the problems of topics that the link names and the source does not list, such as a missing permission.
+     *
+     * @param lookup requests topics by their names
+     */
+    LinkPlan withNamed(Function<List<String>, SourceCluster> lookup) {
+        List<String> unlisted = LinkEntry.literals(link.topics()).stream()
+                .filter(name -> link.matchesTopic(name) && !source.topics().containsKey(name) && own(name) == null)
+                .toList();
+        if (unlisted.isEmpty()) {
+            return this;
+        }
+        Map<String, String> problems = new HashMap<>(source.problems());
+        problems.putAll(lookup.apply(unlisted).problems());
+        return new LinkPlan(link, image, new SourceCluster(source.id(), source.topics(), problems));
+    }
+
+    /** Returns the pending topics, and those that the source does not describe. These have no partitions. */
+    List<SourceTopic> uncreated() {
+        return Stream.concat(
+                        pending().stream(),
+                        undescribed().keySet().stream().map(name -> new SourceTopic(name, null, List.of(), null)))
+                .toList();
+    }
+
+    private Map<String, String> undescribed() {
+        return Maps.filterKeys(source.problems(), name -> link.matchesTopic(name) && own(name) == null);
+    }
+
     /** Returns why matching topics of the source are not mirrored, by their names there. */
     Map<String, String> uncopied() {
-        Map<String, String> reasons = new HashMap<>(Maps.filterKeys(
-                source.problems(), name -> link.matchesTopic(name) && image.topic(link.target(name)) == null));
+        Map<String, String> reasons = new HashMap<>(undescribed());
         for (SourceTopic topic : pending()) {
             String obstacle = obstacle(topic);
             reasons.put(
@@ -67,9 +100,31 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
     }
 
     private boolean isCreated(SourceTopic wanted) {
-        Topic topic = image.topic(link.target(wanted.name()));
+        return own(wanted.name()) != null && predecessor(wanted) == null;
+    }
+
+    /** Returns the topic that the link has created for one of the source; null: none. */
+    private @Nullable Topic own(String sourceName) {
+        Topic topic = image.topic(link.target(sourceName));
         Mirror mirror = topic == null || topic.state() == Topic.State.DELETING ? null : topic.mirror();
-        return mirror != null && mirror.link().equals(link.name()) && predecessor(wanted) == null;
+        return mirror != null && mirror.link().equals(link.name()) ? topic : null;
+    }
+
+    /** Returns the mirror of a topic of the source; null: it was not created, or was promoted. */
+    @Nullable
+    Topic mirrorOf(String sourceName) {
+        Topic topic = own(sourceName);
+        return topic != null && topic.mode().isMirrored() ? topic : null;
+    }
+
+    /** Whether the source's topic was once copied from this mirror. */
+    boolean hasFailedBack(Topic topic) {
+        SourceTopic found = sourceOf(topic);
+        return found != null && details(found).getOriginTopicId().equals(IdBytes.of(topic.id()));
+    }
+
+    static Set<String> sourceNames(List<Topic> topics) {
+        return topics.stream().map(topic -> origin(topic).name()).collect(Collectors.toSet());
     }
 
     /** Returns the topic here that a promoted topic of the source was copied from, and that can fail back; null: none. */

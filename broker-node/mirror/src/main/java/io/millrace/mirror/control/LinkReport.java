@@ -2,7 +2,6 @@ package io.millrace.mirror.control;
 
 import com.google.common.base.Ascii;
 import com.google.common.collect.Iterables;
-import com.google.common.collect.Lists;
 import com.google.common.collect.Multimaps;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
@@ -13,13 +12,12 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.MirrorPartitionState;
-import io.millrace.mirror.source.Answers;
-import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourceSettings;
 import io.millrace.mirror.source.SourceTopic;
 import io.millrace.v1.LinkDescription;
 import io.millrace.v1.LinkInfo;
+import io.millrace.v1.MirrorComparison;
 import io.millrace.v1.MirrorPartition;
 import io.millrace.v1.MirrorTopic;
 import java.time.Duration;
@@ -65,27 +63,26 @@ public record LinkReport(
                 .build();
     }
 
-    /** Describes what a new link would copy. Reads the source. */
-    public static LinkDescription preview(LinkEntry link, ClusterImage image, MirrorSource source) {
-        LinkPlan plan = new LinkPlan(link, image, source.cluster());
-        Answers<String, SourceSettings> settings = source.settings(Lists.transform(plan.pending(), SourceTopic::name));
-        LinkView view = LinkView.initial(0).withTopics(plan.source(), settings.problems(), settings.values());
-        return new LinkReport(link, view, Map.of(), 0)
-                .describe(image, new LinkPage(List.of(), plan.pending(), false), false);
-    }
-
     LinkDescription describe(ClusterImage image, LinkPage page, boolean withPartitions) {
         List<MirrorTopic> topics = new ArrayList<>();
         for (SourceTopic topic : page.pending()) {
             topics.add(pending(new LinkPlan(link, image, Objects.requireNonNull(view.source())), topic));
         }
-        int explained = 0;
+        SourceCluster source = view.source();
         for (Topic topic : page.created()) {
             MirrorTopic.Builder described = topic(topic).toBuilder();
-            SourceCluster source = view.source();
             if (source != null && described.getProblem().isEmpty()) {
                 described.setProblem(new LinkPlan(link, image, source).failbackObstacle(topic));
             }
+            topics.add(described.build());
+        }
+        topics.sort(Comparator.comparing(MirrorTopic::getName));
+        Compared compared = compare(image, topics);
+        var rows = Multimaps.index(compared.rows(), MirrorComparison::getTopic);
+        LinkDescription.Builder description = LinkDescription.newBuilder();
+        int explained = 0;
+        for (MirrorTopic topic : topics) {
+            MirrorTopic.Builder described = topic.toBuilder().addAllComparisons(rows.get(topic.getName()));
             if (!withPartitions) {
                 described.clearPartitions();
             }
@@ -94,15 +91,33 @@ public record LinkReport(
                     partition.setProblem("has a problem (not shown)");
                 }
             }
-            topics.add(described.build());
+            description.addTopics(described);
         }
-        topics.sort(Comparator.comparing(MirrorTopic::getName));
-        return LinkDescription.newBuilder()
+        return description
                 .setLink(info(link))
                 .setProblem(view.problem())
-                .addAllTopics(topics)
+                .addAllWarnings(compared.warnings())
                 .setHasMore(page.hasMore())
                 .build();
+    }
+
+    record Compared(List<MirrorComparison> rows, List<String> warnings) {
+        static final Compared NOTHING = new Compared(List.of(), List.of());
+    }
+
+    /** Compares those of some topics that are not promoted. They must have their partitions. */
+    Compared compare(ClusterImage image, List<MirrorTopic> all) {
+        SourceCluster source = view.source();
+        if (source == null) {
+            return Compared.NOTHING;
+        }
+        LinkPlan plan = new LinkPlan(link, image, source);
+        List<MirrorTopic> topics = all.stream()
+                .filter(topic -> topic.getState() != MirrorTopic.State.PROMOTING
+                        && topic.getState() != MirrorTopic.State.PROMOTED)
+                .toList();
+        List<MirrorComparison> rows = new Comparison(plan, view.groups(), view.ends()).rows(topics);
+        return new Compared(rows, LinkWarnings.limited(new LinkWarnings(plan, view).of(topics, rows)));
     }
 
     /** Names the source's matching topics that a failover of all topics leaves out. */
@@ -139,7 +154,7 @@ public record LinkReport(
                         + ". List its topics with: millrace mirror describe " + link.name());
     }
 
-    private MirrorTopic pending(LinkPlan plan, SourceTopic topic) {
+    MirrorTopic pending(LinkPlan plan, SourceTopic topic) {
         MirrorTopic.Builder described = named(topic.name()).setPartitionCount(topic.partitions());
         String obstacle = plan.obstacle(topic);
         return (obstacle.isEmpty() ? described : described.setProblem(obstacle)).build();
@@ -189,9 +204,13 @@ public record LinkReport(
             all.addAll(onlyAtSource(topic));
             described.setProblem(summary(all));
         }
+        GroupSides groups = view.groups();
         return described
                 .setState(MirrorTopic.State.valueOf(mirror.state().name()))
-                .setGroups(view.groups().getOrDefault(topic.id(), 0))
+                .setGroups(
+                        groups != null && topic.mode().isMirroring()
+                                ? groups.count(mirror.origin().name())
+                                : 0)
                 .build();
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.mirror.control;
 
+import io.millrace.broker.group.GroupCore;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
@@ -23,13 +24,16 @@ import java.util.random.RandomGenerator;
  * What the control of links uses.
  *
  * @param states reads the state of mirrored partitions
+ * @param target reads the groups of this cluster
  * @param nanos the machine's clock, for deadlines
  */
 public record LinkServices(
         Topics topics,
         QueueAdmin queues,
+        GroupCore groups,
         SourceFiles sources,
         PartitionStates states,
+        TargetReads target,
         RandomGenerator random,
         Time time,
         LongSupplier nanos) {
@@ -37,7 +41,7 @@ public record LinkServices(
 
     /** Returns the services for a controller, whose changes are valid in one term. */
     LinkServices in(MetadataTerm term) {
-        return new LinkServices(topics.in(term), queues.in(term), sources, states, random, time, nanos);
+        return new LinkServices(topics.in(term), queues.in(term), groups, sources, states, target, random, time, nanos);
     }
 
     public MetadataShard metadata() {

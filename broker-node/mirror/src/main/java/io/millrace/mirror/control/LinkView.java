@@ -3,7 +3,6 @@ package io.millrace.mirror.control;
 import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourceSettings;
 import java.util.Map;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param source null: it has not responded yet
  * @param problems of single topics, by their names at the source
  * @param settings by the names of topics at the source
- * @param groups the number of groups with offsets, by the ids of mirrors
+ * @param groups null: they have not been read
  * @param positionsMillis when all group offsets were last copied, or else when the controller began
  */
 record LinkView(
@@ -21,17 +20,16 @@ record LinkView(
         @Nullable SourceCluster source,
         Map<String, String> problems,
         Map<String, SourceSettings> settings,
-        Map<UUID, Integer> groups,
+        @Nullable GroupSides groups,
         long positionsMillis,
         SourceEnds ends) {
     LinkView {
         problems = Map.copyOf(problems);
         settings = Map.copyOf(settings);
-        groups = Map.copyOf(groups);
     }
 
     static LinkView initial(long nowMillis) {
-        return new LinkView("", null, Map.of(), Map.of(), Map.of(), nowMillis, SourceEnds.NONE);
+        return new LinkView("", null, Map.of(), Map.of(), null, nowMillis, SourceEnds.NONE);
     }
 
     LinkView withProblem(String next) {
@@ -43,7 +41,7 @@ record LinkView(
         return new LinkView(problem, cluster, nextProblems, nextSettings, groups, positionsMillis, ends);
     }
 
-    LinkView withGroups(Map<UUID, Integer> next, long copiedMillis) {
+    LinkView withGroups(@Nullable GroupSides next, long copiedMillis) {
         return new LinkView(problem, source, problems, settings, next, copiedMillis, ends);
     }
 

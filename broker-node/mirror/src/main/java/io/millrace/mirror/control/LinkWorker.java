@@ -3,14 +3,18 @@ package io.millrace.mirror.control;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.mirror.MirrorChanges;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.replica.MetadataTerm;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.periodic.TaskFailures;
 import io.millrace.broker.periodic.TaskScheduler;
 import io.millrace.common.Faults;
 import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.mirror.site.QueueCopy;
 import io.millrace.mirror.source.Answers;
@@ -41,7 +45,7 @@ final class LinkWorker implements AutoCloseable {
 
     private static final Duration ROUND = Duration.ofSeconds(5);
 
-    /** Time between two rounds that also read all settings, and write unchanged offsets again. */
+    /** Time between two rounds that also read the settings of all topics and groups. */
     private static final Duration FULL_ROUND = Duration.ofSeconds(25);
 
     private static final Duration END_PATIENCE = Duration.ofSeconds(2);
@@ -50,6 +54,7 @@ final class LinkWorker implements AutoCloseable {
     private final LinkEntry link;
     private final MetadataTerm term;
     private final MirrorSource source;
+    private final GroupSurvey survey;
     private final GroupCopy groups;
     private final QueueCopy queues;
 
@@ -68,6 +73,9 @@ final class LinkWorker implements AutoCloseable {
     /** Written by the holder of the turn. */
     private volatile LinkView view;
 
+    /** Whether the last request for the source's topics has failed. */
+    private volatile boolean isSourceLost;
+
     private long fullRoundNanos;
 
     LinkWorker(LinkServices shared, LinkEntry link, MetadataTerm term, TaskScheduler scheduler) {
@@ -75,7 +83,8 @@ final class LinkWorker implements AutoCloseable {
         this.link = link;
         this.term = term;
         this.source = services.open(link.name(), link.source());
-        this.groups = new GroupCopy(services, link, source, term.number());
+        this.survey = new GroupSurvey(services.target(), link, source);
+        this.groups = new GroupCopy(services, link, term.number());
         this.queues = new QueueCopy(services.queues(), source, link.prefix());
         this.rounds = scheduler.newTasks();
         this.failures = scheduler.failures("link-rounds");
@@ -105,8 +114,8 @@ final class LinkWorker implements AutoCloseable {
         return source;
     }
 
-    GroupCopy groups() {
-        return groups;
+    GroupSurvey survey() {
+        return survey;
     }
 
     LinkView view() {
@@ -121,7 +130,7 @@ final class LinkWorker implements AutoCloseable {
             LinkPlan plan = syncTopics(isFull);
             fullRoundNanos = isFull ? now + FULL_ROUND.toNanos() : fullRoundNanos;
             watchEnds(plan);
-            report(link.paused() ? "" : copyState(plan, isFull));
+            report(syncGroups(plan, isFull));
         } catch (FaultException e) {
             report(e.fault().message());
         } catch (RuntimeException e) {
@@ -146,7 +155,9 @@ final class LinkWorker implements AutoCloseable {
 
     /** Reads the source's topics, and returns how they compare with the mirrors. Needs the turn. */
     LinkPlan plan() {
-        SourceCluster cluster = source.cluster();
+        ItemResult<SourceCluster> listed = ItemResult.attempt(source::cluster);
+        isSourceLost = listed.fault() != null;
+        SourceCluster cluster = listed.get();
         if (!cluster.id().equals(link.sourceClusterId())) {
             var unused = link.paused()
                     ? null
@@ -159,7 +170,31 @@ final class LinkWorker implements AutoCloseable {
                             + ". The link is paused. Correct the source's file, and resume the link. If the source was"
                             + " replaced or restored from a backup, fail the topics over or delete them, and create another link.");
         }
-        return new LinkPlan(link, services.image(), cluster);
+        return new LinkPlan(link, services.image(), cluster).withNamed(source::topics);
+    }
+
+    /**
+     * Returns those of some missing topics that the link is going to create. It asks the source, which may have got them
+     * since the last round. A link that has lost its source, or is paused and has no mirror, expects none.
+     */
+    List<String> expected(Namespace namespace, List<String> names) {
+        List<String> wanted = names.stream()
+                .map(name -> link.sourceName(namespace.qualify(name)))
+                .filter(Objects::nonNull)
+                .toList();
+        if (wanted.isEmpty()
+                || isSourceLost
+                || (link.paused()
+                        && MirrorChanges.topicsOf(services.image(), link.name()).stream()
+                                .noneMatch(topic -> topic.mode().isMirrored()))) {
+            return List.of();
+        }
+        SourceCluster known = view.source();
+        return source.topics(wanted).topics().values().stream()
+                .map(topic -> known == null ? topic : known.topics().getOrDefault(topic.name(), topic))
+                .filter(topic -> !LinkPlan.details(topic).getIsMirror())
+                .map(topic -> link.target(topic.name()).name())
+                .toList();
     }
 
     /**
@@ -226,14 +261,33 @@ final class LinkWorker implements AutoCloseable {
     }
 
     /** Returns what could not be copied; empty: nothing. */
-    private String copyState(LinkPlan plan, boolean isFull) {
+    private String syncGroups(LinkPlan plan, boolean isFull) {
         List<Topic> live = mirroring(plan).stream()
                 .filter(topic -> topic.state() == Topic.State.LIVE)
                 .toList();
-        GroupCopy.Result copied = groups.copy(live, isFull ? GroupCopy.Scope.ALL : GroupCopy.Scope.CHANGED);
-        view = view.withGroups(
-                copied.groups(), copied.problem().isEmpty() ? services.time().millis() : view.positionsMillis());
-        return copied.problem();
+        if (live.isEmpty()) {
+            view = view.withGroups(
+                    null,
+                    link.paused() ? view.positionsMillis() : services.time().millis());
+            return "";
+        }
+        GroupSides read =
+                survey.read(plan, isFull || view.groups() == null ? GroupSurvey.Scope.ALL : GroupSurvey.Scope.OFFSETS);
+        if (link.paused()) {
+            view = view.withGroups(read, view.positionsMillis());
+            return "";
+        }
+        Map<String, Fault> faults = copyGroups(plan, live, read);
+        GroupSides sides = read.afterCopy(
+                read.source().isEmpty() ? read.target() : survey.readTarget(plan, GroupSurvey.Scope.OFFSETS), faults);
+        String problem = sides.problem(LinkPlan.sourceNames(live));
+        view = view.withGroups(sides, problem.isEmpty() ? services.time().millis() : view.positionsMillis());
+        return problem;
+    }
+
+    /** Returns the faults of the groups that were not copied. Needs the turn. */
+    Map<String, Fault> copyGroups(LinkPlan plan, List<Topic> topics, GroupSides sides) {
+        return groups.copy(plan, topics, sides);
     }
 
     /** Runs work between two rounds. Faults: OVERLOADED if a round takes too long. */

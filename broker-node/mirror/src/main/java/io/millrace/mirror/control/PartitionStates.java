@@ -52,11 +52,21 @@ public final class PartitionStates {
 
     /** Returns the partitions whose leaders respond, by number, for the id of each topic. */
     public Map<UUID, SortedMap<Integer, MirrorPartitionState>> of(List<Topic> topics) {
-        ClusterImage image = router.partitions().image();
         Map<UUID, SortedMap<Integer, MirrorPartitionState>> states = new HashMap<>();
+        topics.forEach(topic -> states.put(topic.id(), new TreeMap<>()));
+        var byShard = byShard(router.partitions().image(), topics);
+        long deadline = router.nanos().getAsLong() + TIMEOUT.toNanos();
+        Parallel.each(List.copyOf(byShard.keySet()), shard -> read(shard, byShard.get(shard), deadline)).stream()
+                .filter(result -> result.fault() == null)
+                .flatMap(result -> result.get().stream())
+                .forEach(state -> Objects.requireNonNull(states.get(IdBytes.id(state.getTopicId())))
+                        .put(state.getPartition(), state));
+        return states;
+    }
+
+    static ListMultimap<Integer, MirrorStatesRequest.Partition> byShard(ClusterImage image, List<Topic> topics) {
         ListMultimap<Integer, MirrorStatesRequest.Partition> byShard = ArrayListMultimap.create();
         for (Topic topic : topics) {
-            states.put(topic.id(), new TreeMap<>());
             Topic now = Partitions.asOf(image, topic);
             for (int number = 0; number < topic.partitions().size(); number++) {
                 byShard.put(
@@ -67,13 +77,7 @@ public final class PartitionStates {
                                 .build());
             }
         }
-        long deadline = router.nanos().getAsLong() + TIMEOUT.toNanos();
-        Parallel.each(List.copyOf(byShard.keySet()), shard -> read(shard, byShard.get(shard), deadline)).stream()
-                .filter(result -> result.fault() == null)
-                .flatMap(result -> result.get().stream())
-                .forEach(state -> Objects.requireNonNull(states.get(IdBytes.id(state.getTopicId())))
-                        .put(state.getPartition(), state));
-        return states;
+        return byShard;
     }
 
     private List<MirrorPartitionState> read(

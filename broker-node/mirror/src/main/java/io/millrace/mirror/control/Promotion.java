@@ -1,6 +1,7 @@
 package io.millrace.mirror.control;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Sets;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
@@ -15,11 +16,15 @@ import io.millrace.internal.v1.MirrorPartitionState;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourcePartition;
 import io.millrace.mirror.source.SourceSettings;
+import io.millrace.v1.MirrorComparison;
+import io.millrace.v1.MirrorComparison.State;
+import io.millrace.v1.MirrorTopic;
 import io.millrace.v1.PromoteTopicsRequest;
 import io.millrace.v1.PromoteTopicsResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,6 +33,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,6 +59,17 @@ public final class Promotion {
 
     /** The requested topics that the link does not copy yet, with the reasons. */
     private final Map<String, String> uncopied = new HashMap<>();
+
+    /** The comparisons of the topics that this call has promoted, which a further attempt no longer makes. */
+    private final List<MirrorComparison> decided = new ArrayList<>();
+
+    /** The states of the partitions at their last check. */
+    private final Map<UUID, SortedMap<Integer, MirrorPartitionState>> checked = new HashMap<>();
+
+    private final Set<String> warnings = new LinkedHashSet<>();
+
+    /** The comparisons of the topics that are blocked. */
+    private List<MirrorComparison> undecided = List.of();
 
     public Promotion(LinkServices services, LinkEntry link, PromoteTopicsRequest request) {
         this.services = services;
@@ -98,18 +115,73 @@ public final class Promotion {
                 uncopied.put(name, reason);
             }
         });
-        List<Topic> complete = check(worker, plan, mirrored());
-        List<Topic> quiet = quiet(worker, plan, complete);
-        if (!quiet.isEmpty()) {
-            List<Topic> copied = copyFinalState(worker, quiet);
+        List<Topic> topics = mirrored();
+        List<Topic> copied = check(worker, plan, topics);
+        GroupSides sides = topics.isEmpty() ? null : worker.survey().read(plan, GroupSurvey.Scope.ALL);
+        Comparison comparison = new Comparison(plan, sides, worker.view().ends());
+        List<Topic> complete = unblocked(copied, topic -> comparison.blocker(topic, Set.of(State.ACTIVE)));
+        List<Topic> ready = quiet(worker, plan, complete);
+        if (sides != null && !ready.isEmpty()) {
+            Map<String, Fault> faults = worker.copyGroups(plan, ready, sides);
+            ready = copyFinalState(worker, ready, sides);
             // The copy takes time, in which a client may have returned to the source.
             LinkPlan after = worker.plan();
-            commitPromoting(quiet(worker, after, check(worker, after, copied)), false);
+            GroupSides read = worker.survey().read(after, GroupSurvey.Scope.FINAL);
+            sides = read.afterCopy(read.target(), faults);
+            ready = agreed(worker, after, sides, quiet(worker, after, check(worker, after, ready)));
         }
+        if (!ready.isEmpty()) {
+            commitPromoting(ready, false);
+        }
+        noteComparison(
+                new LinkReport(
+                        link,
+                        worker.view().withGroups(sides, 0),
+                        checked,
+                        services.time().millis()),
+                plan,
+                topics);
         return complete.stream()
                 .mapToLong(topic -> missingQuietNanos(worker, plan, topic))
                 .max()
                 .orElse(0);
+    }
+
+    /** Returns the topics whose groups continue here where they have stopped, or whose differences are accepted. */
+    private List<Topic> agreed(LinkWorker worker, LinkPlan plan, GroupSides sides, List<Topic> topics) {
+        Comparison comparison = new Comparison(plan, sides, worker.view().ends());
+        List<Topic> settled = unblocked(
+                topics,
+                topic -> sides.target().lacks(topic)
+                        ? "its groups cannot be compared, because a shard has no leader here"
+                        : comparison.blocker(topic, Set.of(State.ACTIVE, State.COPYING)));
+        return unblocked(settled, topic -> {
+            String difference = comparison.blocker(topic, Set.of(State.DIFFERENT));
+            if (difference.isEmpty()) {
+                return "";
+            }
+            if (!request.getAcceptDifferences()) {
+                return difference + ". To promote the topic nevertheless, use --accept-differences";
+            }
+            LOG.warn("Link {}, topic {}: accepted that {}", link.name(), topic.qualifiedName(), difference);
+            warnings.add("topic " + topic.name() + ": accepted that " + difference);
+            return "";
+        });
+    }
+
+    private void noteComparison(LinkReport report, LinkPlan plan, List<Topic> topics) {
+        Stream<MirrorTopic> pending = plan.uncreated().stream()
+                .map(topic -> report.pending(plan, topic))
+                .filter(topic -> uncopied.containsKey(topic.getName()));
+        LinkReport.Compared compared = report.compare(
+                plan.image(),
+                Stream.concat(topics.stream().map(report::topic), pending).toList());
+        Set<String> names = Sets.difference(Set.copyOf(Lists.transform(topics, Topic::name)), blockers.keySet());
+        compared.rows().stream().filter(row -> names.contains(row.getTopic())).forEach(decided::add);
+        undecided = compared.rows().stream()
+                .filter(row -> !names.contains(row.getTopic()))
+                .toList();
+        warnings.addAll(compared.warnings());
     }
 
     /** Returns the requested topics in the newest metadata. */
@@ -133,6 +205,7 @@ public final class Promotion {
                 topics.stream().filter(topic -> plan.sourceOf(topic) != null).toList();
         // The source is read last, so that its ends are never older than ours.
         var states = services.states().of(topics);
+        checked.putAll(states);
         Map<SourcePartition, Integer> epochs = new HashMap<>();
         for (Topic topic : found) {
             Objects.requireNonNull(states.get(topic.id())).forEach((number, state) -> {
@@ -143,11 +216,7 @@ public final class Promotion {
         }
         MirrorSource source = worker.source();
         PromotionCheck check = new PromotionCheck(
-                plan,
-                states,
-                worker.bounds(LinkPlan.sourcePartitions(found)),
-                source.epochEnds(epochs),
-                source.assignedTopics(worker.groups().names()));
+                plan, states, worker.bounds(LinkPlan.sourcePartitions(found)), source.epochEnds(epochs));
         Map<String, SourceSettings> settings = worker.view().settings();
         return unblocked(
                 unblocked(topics, check::blocker),
@@ -171,13 +240,13 @@ public final class Promotion {
         return QUIET.toNanos() - worker.view().ends().quietNanos(LinkPlan.sourcePartitions(List.of(topic)));
     }
 
-    /** Returns the topics whose settings, group offsets and queues are now those of the source. */
-    private List<Topic> copyFinalState(LinkWorker worker, List<Topic> topics) {
-        String problem = worker.groups().copy(topics, GroupCopy.Scope.FINAL).problem();
-        Map<String, String> problems = new HashMap<>(worker.copyQueues(worker.plan()));
+    /** Returns the topics whose settings and queues are now those of the source, and whose copied offsets are final. */
+    private List<Topic> copyFinalState(LinkWorker worker, List<Topic> topics, GroupSides copied) {
+        Map<String, String> problems = new HashMap<>(worker.survey().unstable(copied, LinkPlan.sourceNames(topics)));
+        problems.putAll(worker.copyQueues(worker.plan()));
         problems.putAll(worker.view().problems());
         return unblocked(
-                topics, topic -> problems.getOrDefault(LinkPlan.origin(topic).name(), problem));
+                topics, topic -> problems.getOrDefault(LinkPlan.origin(topic).name(), ""));
     }
 
     private List<Topic> unblocked(List<Topic> topics, Function<Topic, String> blocker) {
@@ -243,7 +312,10 @@ public final class Promotion {
         promoted.forEach(topic -> response.addPromoted(report.topic(topic)));
         blockers.forEach(
                 (topic, reason) -> response.addBlockersBuilder().setTopic(topic).setReason(reason));
-        return response.build();
+        return response.addAllComparisons(decided)
+                .addAllComparisons(undecided)
+                .addAllWarnings(LinkWarnings.limited(warnings.stream()))
+                .build();
     }
 
     private static MirrorPartitionState withNewerEnd(MirrorPartitionState state, @Nullable MirrorPartitionState other) {

@@ -11,25 +11,21 @@ import io.millrace.mirror.source.SourcePartition;
 import io.millrace.mirror.source.SourceTopic;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a mirror has everything that its source has, and whether the source's clients have stopped. Pure.
+ * Decides whether a mirror has all records of its source. Pure.
  *
  * @param states of the partitions here, by topic id and number
  * @param epochEnds at the source, for the last batch of each partition that {@link #needsEpochEnd}
- * @param assigned the topics that the live members of each copied group consume at the source
  */
 record PromotionCheck(
         LinkPlan plan,
         Map<UUID, SortedMap<Integer, MirrorPartitionState>> states,
         Answers<SourcePartition, MirrorSource.Bounds> bounds,
-        Answers<SourcePartition, EpochEnd> epochEnds,
-        Answers<String, Set<String>> assigned) {
+        Answers<SourcePartition, EpochEnd> epochEnds) {
 
     static boolean needsEpochEnd(SourceTopic source, MirrorPartitionState state) {
         return state.getLogStart() < state.getLogEnd()
@@ -65,7 +61,7 @@ record PromotionCheck(
                 return "partition " + number + " " + blocker;
             }
         }
-        return members(source.name());
+        return "";
     }
 
     private String blocker(SourceTopic source, int number, @Nullable MirrorPartitionState state) {
@@ -105,19 +101,5 @@ record PromotionCheck(
 
     private static String unreadable(Answers<SourcePartition, ?> answers, SourcePartition partition) {
         return "cannot be read at the source: " + answers.problems().getOrDefault(partition, "no response");
-    }
-
-    private String members(String topic) {
-        for (var group : new TreeMap<>(assigned.values()).entrySet()) {
-            if (group.getValue().contains(topic)) {
-                return "group " + group.getKey()
-                        + " still has members that consume it at the source. Stop them, or move them here";
-            }
-        }
-        return assigned.problems().entrySet().stream()
-                .min(Map.Entry.comparingByKey())
-                .map(group ->
-                        "the members of group " + group.getKey() + " cannot be read at the source: " + group.getValue())
-                .orElse("");
     }
 }

@@ -5,8 +5,12 @@ import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourcePartition;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The ends of the source's partitions, as the controller last saw them. Immutable. */
@@ -47,6 +51,17 @@ record SourceEnds(Map<SourcePartition, End> ends) {
                 .mapToLong(end -> end == null ? 0 : end.quietNanos())
                 .min()
                 .orElse(0);
+    }
+
+    /** Returns the sum of a topic's ends; empty: one is unknown. */
+    OptionalLong sum(String topic, int partitions) {
+        List<End> known = IntStream.range(0, partitions)
+                .mapToObj(number -> ends.get(new SourcePartition(topic, number)))
+                .filter(Objects::nonNull)
+                .toList();
+        return known.size() < partitions
+                ? OptionalLong.empty()
+                : known.stream().mapToLong(End::offset).reduce(Long::sum);
     }
 
     SourceEnds only(Collection<SourcePartition> partitions) {

@@ -135,7 +135,7 @@ public final class QueueCopy {
             if (mirror.isHidden(queue)) {
                 report.accept(queue.resource() + " is not being copied: the link's user may no longer read it at the"
                         + " source. Restore that permission.");
-            } else if (queue.mirrored() && !wanted.contains(queue.id())) {
+            } else if (queue.mirrored() && queue.group().isEmpty() && !wanted.contains(queue.id())) {
                 admin.delete(new QueueAdmin.Named(mirror.topic(), queue), DeadCount.IGNORED, deadline());
             }
         }

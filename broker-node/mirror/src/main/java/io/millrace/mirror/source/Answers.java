@@ -12,4 +12,8 @@ public record Answers<K, V>(Map<K, V> values, Map<K, String> problems) {
         values = Map.copyOf(values);
         problems = Map.copyOf(problems);
     }
+
+    public static <K, V> Answers<K, V> none() {
+        return new Answers<>(Map.of(), Map.of());
+    }
 }

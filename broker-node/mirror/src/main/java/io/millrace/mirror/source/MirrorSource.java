@@ -1,10 +1,13 @@
 package io.millrace.mirror.source;
 
+import io.millrace.broker.access.Rule;
+import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.PartitionDetails;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * The cluster that a link copies from. It is only read. Thread safe; each call blocks for a limited time.
@@ -22,8 +25,20 @@ public interface MirrorSource extends AutoCloseable {
     /** Returns the effective settings of topics. */
     Answers<String, SourceSettings> settings(Collection<String> topics);
 
-    /** Returns the names of the consumer groups, without share groups. */
-    List<String> groups();
+    /** Returns some topics, without their details. Unlike a list, this reports those that the user may not describe. */
+    SourceCluster topics(Collection<String> names);
+
+    /** Returns the groups that the link's user may describe, by name. */
+    Map<String, GroupKind> groups();
+
+    /** Returns the start offsets of share groups; -1: none is stored yet. A partition whose state is unavailable may be absent. */
+    Answers<String, Map<SourcePartition, Committed>> shareOffsets(Collection<String> groups);
+
+    /** Returns the configs that are set on the matching groups. Kafka before 4.0 has none. */
+    Answers<String, Map<String, String>> groupSettings(Predicate<String> matches);
+
+    /** Returns the source's ACLs as rules for a namespace, by their descriptions. An ACL without a rule is a problem. */
+    Answers<String, Rule> rules(Namespace namespace);
 
     /**
      * Returns the committed offsets of groups.
@@ -46,6 +61,11 @@ public interface MirrorSource extends AutoCloseable {
 
     @Override
     void close();
+
+    enum GroupKind {
+        CONSUMER,
+        SHARE
+    }
 
     /** @param leaderEpoch -1: none */
     record Committed(long offset, int leaderEpoch, String metadata) {}

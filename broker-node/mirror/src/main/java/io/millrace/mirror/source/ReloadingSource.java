@@ -1,13 +1,17 @@
 package io.millrace.mirror.source;
 
+import io.millrace.broker.access.Rule;
+import io.millrace.broker.name.Namespace;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.PartitionDetails;
+import io.millrace.mirror.source.MirrorSource.GroupKind;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -66,8 +70,28 @@ final class ReloadingSource implements MirrorSource {
     }
 
     @Override
-    public List<String> groups() {
+    public SourceCluster topics(Collection<String> names) {
+        return current().topics(names);
+    }
+
+    @Override
+    public Map<String, GroupKind> groups() {
         return current().groups();
+    }
+
+    @Override
+    public Answers<String, Map<SourcePartition, Committed>> shareOffsets(Collection<String> groups) {
+        return current().shareOffsets(groups);
+    }
+
+    @Override
+    public Answers<String, Map<String, String>> groupSettings(Predicate<String> matches) {
+        return current().groupSettings(matches);
+    }
+
+    @Override
+    public Answers<String, Rule> rules(Namespace namespace) {
+        return current().rules(namespace);
     }
 
     @Override

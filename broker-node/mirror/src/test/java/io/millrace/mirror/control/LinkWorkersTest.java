@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
+import io.millrace.broker.access.Rule;
 import io.millrace.broker.controller.ElectedMetadata;
 import io.millrace.broker.controller.ElectedMetadata.Successor;
 import io.millrace.broker.leader.LeaderClient;
@@ -17,12 +18,14 @@ import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metadata.topic.Topics;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.periodic.TaskScheduler;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.internal.v1.PartitionDetails;
 import io.millrace.mirror.source.Answers;
 import io.millrace.mirror.source.EpochEnd;
 import io.millrace.mirror.source.MirrorSource;
+import io.millrace.mirror.source.MirrorSource.GroupKind;
 import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourceFiles;
 import io.millrace.mirror.source.SourcePartition;
@@ -96,7 +99,7 @@ class LinkWorkersTest {
         assertThat(closed).as("the workers of both terms").hasSize(2);
     }
 
-    @SuppressWarnings("NullAway") // a round does not wait for the reconciler
+    @SuppressWarnings("NullAway") // a round does not wait for the reconciler, and has no groups to copy
     private LinkServices services(SourceCluster source) {
         LongSupplier nanos = System::nanoTime;
         Random random = new Random(1);
@@ -107,8 +110,10 @@ class LinkWorkersTest {
         return new LinkServices(
                 new Topics(metadata.shared(), partitions, commands, null, limits, configs, random, nanos),
                 new QueueAdmin(metadata.shared(), partitions, commands, random, nanos),
+                null,
                 new SourceFiles(directory, options -> new EmptyTopics(source), configs, Time.system()),
                 new PartitionStates(commands.router(), partition -> null),
+                new TargetReads(commands.router(), configs),
                 random,
                 Time.system(),
                 nanos);
@@ -131,8 +136,28 @@ class LinkWorkersTest {
         }
 
         @Override
-        public List<String> groups() {
-            return List.of();
+        public SourceCluster topics(Collection<String> names) {
+            return cluster;
+        }
+
+        @Override
+        public Map<String, GroupKind> groups() {
+            return Map.of();
+        }
+
+        @Override
+        public Answers<String, Map<SourcePartition, Committed>> shareOffsets(Collection<String> groups) {
+            return Answers.none();
+        }
+
+        @Override
+        public Answers<String, Map<String, String>> groupSettings(Predicate<String> matches) {
+            return Answers.none();
+        }
+
+        @Override
+        public Answers<String, Rule> rules(Namespace namespace) {
+            return Answers.none();
         }
 
         @Override

@@ -14,7 +14,6 @@ import io.millrace.mirror.source.SourceSettings;
 import io.millrace.mirror.source.SourceTopic;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Each test changes one fact about a mirror that could be promoted. */
@@ -24,7 +23,6 @@ final class PromotionCheckTest {
     private SourceTopic source = Links.ORDERS;
     private Answers<SourcePartition, Bounds> bounds = answer(PARTITION, new Bounds(0, 10, 10));
     private Answers<SourcePartition, EpochEnd> epochEnds = answer(PARTITION, new EpochEnd(3, 10));
-    private Answers<String, Set<String>> assigned = answer("other", Set.of("payments"));
 
     private static <K, V> Answers<K, V> answer(K key, V value) {
         return new Answers<>(Map.of(key, value), Map.of());
@@ -32,7 +30,7 @@ final class PromotionCheckTest {
 
     private String blocker() {
         LinkPlan plan = new LinkPlan(Links.LINK, image, Links.cluster(source));
-        return new PromotionCheck(plan, Links.states(state), bounds, epochEnds, assigned).blocker(Links.topic(image));
+        return new PromotionCheck(plan, Links.states(state), bounds, epochEnds).blocker(Links.topic(image));
     }
 
     @Test
@@ -77,12 +75,6 @@ final class PromotionCheckTest {
     }
 
     @Test
-    void aLiveMemberBlocks() {
-        assigned = answer("billing", Set.of("orders"));
-        assertThat(blocker()).startsWith("group billing still has members");
-    }
-
-    @Test
     void aWritableMillraceSourceBlocks() {
         source = Links.source("orders", Links.SOURCE_ID, 1, 3, TopicDetails.getDefaultInstance());
         assertThat(blocker()).endsWith("millrace topic alter orders --read-only");
@@ -90,8 +82,6 @@ final class PromotionCheckTest {
 
     @Test
     void whatTheSourceDoesNotAnswerBlocks() {
-        assigned = new Answers<>(Map.of(), Map.of("billing", "not authorized"));
-        assertThat(blocker()).endsWith("not authorized");
         epochEnds = new Answers<>(Map.of(), Map.of(PARTITION, "no leader"));
         assertThat(blocker()).endsWith("no leader");
         bounds = new Answers<>(Map.of(), Map.of(PARTITION, "timed out"));

@@ -9,6 +9,7 @@ import io.millrace.mirror.control.LinkController;
 import io.millrace.mirror.control.LinkServices;
 import io.millrace.mirror.control.PartitionStates;
 import io.millrace.mirror.control.SourceProbe;
+import io.millrace.mirror.control.TargetReads;
 import io.millrace.mirror.copy.MirrorFetchers;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceFiles;
@@ -33,8 +34,10 @@ public record MirrorParts(Mirroring mirroring, Runnable whenRegistered) {
         LinkServices services = new LinkServices(
                 built.core().topics(),
                 built.core().queues().admin(),
+                built.core().groups(),
                 sources,
                 new PartitionStates(built.commands().router(), fetchers::progress),
+                new TargetReads(built.commands().router(), host.topicConfigs()),
                 host.environment().random(),
                 time,
                 host.nanos());

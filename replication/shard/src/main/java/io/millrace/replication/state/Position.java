@@ -54,6 +54,11 @@ public record Position(
         }
     }
 
+    /** Whether the group's consumers use the position in this cluster, so that a link must not replace it. */
+    public boolean isLocal() {
+        return owner != null || !pending.isEmpty() || origin == Origin.COMMITTED || origin == Origin.RESET;
+    }
+
     /** Returns the position with other pending offsets. A new owner epoch revokes the owner. */
     public Position withPending(long epoch, List<Pending> offsets) {
         return new Position(

@@ -121,7 +121,8 @@ public final class MirrorService extends MirrorServiceGrpc.MirrorServiceImplBase
             throw Faults.invalid(resource, "Specify either a list of topics or all topics.");
         }
         return change.with("mirror " + command + " " + request.getLink() + " topics="
-                + (request.getAll() ? "all" : request.getTopicsList()));
+                + (request.getAll() ? "all" : request.getTopicsList())
+                + (request.getAcceptDifferences() ? " accept-differences" : ""));
     }
 
     @Override

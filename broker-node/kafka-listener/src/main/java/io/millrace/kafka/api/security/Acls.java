@@ -16,7 +16,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.jspecify.annotations.Nullable;
 
 /** Converts rules to Kafka's ACLs, and back. One rule is one ACL. Pure. */
-final class Acls {
+public final class Acls {
     private static final String CLUSTER = "kafka-cluster";
 
     private static final Map<Resource.Kind, ResourceType> TYPES = Map.of(
@@ -64,7 +64,7 @@ final class Acls {
      * Returns whether an ACL has no effect: every user may write with an idempotent producer, and brokers prove
      * themselves by certificates.
      */
-    static boolean isWithoutEffect(AclBinding acl) {
+    public static boolean isWithoutEffect(AclBinding acl) {
         return acl.entry().operation() == AclOperation.IDEMPOTENT_WRITE
                 || acl.entry().operation() == AclOperation.CLUSTER_ACTION;
     }
@@ -74,7 +74,7 @@ final class Acls {
      *
      * @throws IllegalArgumentException there is no such rule
      */
-    static Rule rule(AclBinding acl, Namespace namespace) {
+    public static Rule rule(AclBinding acl, Namespace namespace) {
         ResourcePattern pattern = acl.pattern();
         Resource.Kind kind = TYPES.entrySet().stream()
                 .filter(each -> each.getValue() == pattern.resourceType())

@@ -171,7 +171,7 @@ final class OpenSession {
 
     private ShareSession.Source source(Topic topic, String group, Call call) {
         QueueEntry queue = ShareQueues.find(topic, group);
-        if (queue == null || queue.state() != QueueEntry.State.LIVE) {
+        if (queue == null || !queue.isActive()) {
             throw ShareQueues.notReady(topic.resource());
         }
         lockMillis = Math.toIntExact(queue.settings().leaseMillis());

@@ -10,7 +10,8 @@ import java.util.UUID;
  * @param name unique in the namespace of its topic
  * @param atStart it begins with the records that existed when it was created
  * @param group the share group that owns the queue; empty: none
- * @param mirrored a link copies it, so it delivers nothing; this ends when its topic is promoted
+ * @param mirrored a link copies it, so it delivers nothing; this ends when its topic is promoted, or when its
+ *     share group uses it
  */
 public record QueueEntry(
         UUID id, String name, State state, boolean atStart, Settings settings, String group, boolean mirrored) {
@@ -141,6 +142,11 @@ public record QueueEntry(
 
     public QueueEntry withMirrored(boolean next) {
         return new QueueEntry(id, name, state, atStart, settings, group, next);
+    }
+
+    /** Returns the queue as a link's copy, which skips no record of its own accord. */
+    public QueueEntry asCopy() {
+        return new QueueEntry(id, name, state, true, settings, group, true);
     }
 
     /** Whether the queue may deliver, expire and dead-letter messages. */

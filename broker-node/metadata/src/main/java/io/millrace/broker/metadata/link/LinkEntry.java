@@ -61,7 +61,21 @@ public record LinkEntry(
         return namespace.qualify(prefix + sourceName);
     }
 
-    private static boolean matches(String pattern, String text) {
+    /** Returns the name at the source of a topic that the link would create here; null: it would not. */
+    public @Nullable String sourceName(QualifiedName target) {
+        if (!target.namespace().equals(namespace) || !target.name().startsWith(prefix)) {
+            return null;
+        }
+        String sourceName = target.name().substring(prefix.length());
+        return matchesTopic(sourceName) ? sourceName : null;
+    }
+
+    /** Returns the patterns that are plain names. */
+    public static List<String> literals(List<String> patterns) {
+        return patterns.stream().filter(pattern -> !pattern.contains("*")).toList();
+    }
+
+    public static boolean matches(String pattern, String text) {
         List<String> parts = Splitter.on('*').splitToList(pattern);
         if (parts.size() == 1 || !text.startsWith(parts.get(0))) {
             return pattern.equals(text);

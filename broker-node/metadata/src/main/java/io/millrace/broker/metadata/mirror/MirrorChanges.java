@@ -4,8 +4,10 @@ import com.google.common.base.Ascii;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.image.TopicSet;
@@ -229,10 +231,18 @@ public final class MirrorChanges {
                 || topic.mode().version() != version) {
             return fenced(id);
         }
-        return with(
-                image,
-                shaped(topic, topic.ranges(), epochBase)
-                        .withMode(topic.mode().next(next, next.state() == State.FAILED)));
+        Topic adopted = shaped(topic, topic.ranges(), epochBase)
+                .withMode(topic.mode().next(next, next.state() == State.FAILED));
+        boolean copiesShares = next.state() == State.MIRRORING && image.formats() >= Formats.FOURTH;
+        return with(image, copiesShares ? withCopiedShares(adopted, link) : adopted);
+    }
+
+    /** After a failback, the progress of share groups is replaced by that of the source, as positions are. */
+    private static Topic withCopiedShares(Topic topic, LinkEntry link) {
+        Map<String, QueueEntry> queues = new HashMap<>(topic.queues());
+        queues.replaceAll(
+                (name, queue) -> !queue.group().isEmpty() && link.matchesGroup(queue.group()) ? queue.asCopy() : queue);
+        return topic.withQueues(queues);
     }
 
     /** Decides a promotion. It is complete when the shards have applied the new mode. */

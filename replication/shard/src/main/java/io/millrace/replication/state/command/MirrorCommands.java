@@ -83,7 +83,7 @@ final class MirrorCommands {
 
     private static void copy(StoredPosition wanted, Partition partition, UUID group, long time, Rows rows) {
         Position known = PositionRow.get(rows, partition.handle(), group);
-        if (known != null && isLocal(known)) {
+        if (known != null && known.isLocal()) {
             return;
         }
         if (wanted.position() < 0) {
@@ -95,14 +95,6 @@ final class MirrorCommands {
         } else if (!known.equals(mirrored(wanted, partition, known.ownerEpoch(), known.changedAtMicros()))) {
             PositionRow.put(rows, partition.handle(), group, mirrored(wanted, partition, known.ownerEpoch(), time));
         }
-    }
-
-    /** Whether the group's consumers have moved to this cluster. */
-    private static boolean isLocal(Position known) {
-        return known.owner() != null
-                || !known.pending().isEmpty()
-                || known.origin() == Position.Origin.COMMITTED
-                || known.origin() == Position.Origin.RESET;
     }
 
     /** Returns a mirrored position that does not exceed the log end. Metadata that no client could commit is omitted. */

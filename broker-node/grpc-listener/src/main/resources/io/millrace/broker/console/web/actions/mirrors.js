@@ -22,14 +22,15 @@ export const createLink = {
   ],
   async plan({ name, source, topics, groups, prefix }) {
     const request = { name, source, topics: patterns(topics), groups: patterns(groups), prefix };
-    const found = (await call('Mirror.CreateLink', { ...request, dryRun: true })).topics;
+    const { topics: found, warnings } = await call('Mirror.CreateLink', { ...request, dryRun: true });
     const copied = found.filter(({ problem }) => !problem).map((topic) => topic.name);
     const skipped = found.filter(({ problem }) => problem).map((topic) => topic.name);
     return {
       effect:
         (copied.length ? `Copies ${plural(copied.length, 'topic')}: ${some(copied)}.` : 'No topic can be copied yet.') +
         (skipped.length ? ` Has problems with: ${some(skipped)}.` : '') +
-        ' Matching topics that appear later are copied too.',
+        ' Matching topics that appear later are copied too.' +
+        (warnings.length ? ` ${plural(warnings.length, 'warning')}; the first: ${warnings[0]}` : ''),
       command: command('mirror create', [name], { source, topics: request.topics.join(','), groups: request.groups.join(','), prefix }),
       run: () => call('Mirror.CreateLink', request).then(() => `Created link ${name}.`),
       next: ['mirror', name],
@@ -74,14 +75,18 @@ function missingOffsets({ partition, promotionOffset, sourceEnd, sourceSeenMilli
   return [`Partition ${partition} lacks at least the offsets ${range} (source seen ${time(sourceSeenMillis)}).`];
 }
 
+/** @param {Api.MirrorPartition[]} partitions */
+const lastSeen = (partitions) => time(partitions.reduce((first, one) => Math.min(first, Number(one.sourceSeenMillis)), Infinity));
+
 /** @param {Api.PromoteTopicsResponse} response */
-function outcome({ promoted, blockers, warnings }) {
+function outcome({ promoted, blockers, warnings }, isFailover = false) {
   /** @type {Finding[]} */
   const blocked = blockers.map(({ topic, reason }) => ({ tone: 'bad', text: `${topic} is not promoted.`, advice: reason }));
   /** @type {Finding[]} */
   const writable = promoted.map(({ name, partitions }) => {
     const missing = partitions.flatMap(missingOffsets);
-    return { tone: missing.length ? 'warn' : 'good', text: `${name} is writable.`, advice: missing.join(' ') };
+    const advice = missing.join(' ') || (isFailover ? `It was caught up (source seen ${lastSeen(partitions)}).` : '');
+    return { tone: missing.length ? 'warn' : 'good', text: `${name} is writable.`, advice };
   });
   /** @type {Finding[]} */
   const omitted = warnings.map((warning) => ({ tone: 'warn', text: capitalized(warning) }));
@@ -98,12 +103,13 @@ export const promote = (link, topic) => ({
   submit: 'Promote',
   rights: ['administrator'],
   danger: true,
-  plan: () => ({
+  fields: [{ name: 'accept', label: 'Accept differences: groups may skip or repeat records', type: 'checkbox' }],
+  plan: ({ accept }) => ({
     effect:
       'Ends the copy and allows writes, for each topic that has all records and group offsets of the source. Stop the clients at the' +
       ' source first. With a Kafka source this takes ten seconds or more. It cannot be undone.',
-    command: command('mirror promote', topic ? [link, topic] : [link], { all: !topic }),
-    run: () => call('Mirror.PromoteTopics', { link, topics: topic ? [topic] : [], all: !topic }).then(outcome),
+    command: command('mirror promote', topic ? [link, topic] : [link], { all: !topic, 'accept-differences': accept }),
+    run: () => call('Mirror.PromoteTopics', { link, topics: topic ? [topic] : [], all: !topic, acceptDifferences: accept }).then(outcome),
     keepOpen: true,
   }),
 });
@@ -120,7 +126,7 @@ export const failOver = (link) => ({
       'Allows writes without contacting the source. Records that were not copied yet are missing, and new records take their offsets.' +
       ' It cannot be undone.',
     command: command('mirror failover', [link], { all: true, yes: true }),
-    run: () => call('Mirror.FailOverTopics', { link, all: true }).then(outcome),
+    run: () => call('Mirror.FailOverTopics', { link, all: true }).then((response) => outcome(response, true)),
     keepOpen: true,
   }),
 });

@@ -9,7 +9,7 @@ import { button } from '../components/dialog.js';
 import { findingList } from '../components/findings.js';
 import { badge, commas, figures, heading, loaded, properties, section } from '../components/parts.js';
 import { actions, numeric, table } from '../components/table.js';
-import { count, duration, plural, seconds, sum, words } from '../format.js';
+import { capitalized, count, duration, plural, seconds, sum, words } from '../format.js';
 import { href, link } from '../router.js';
 import { html, when } from '../view.js';
 
@@ -25,7 +25,7 @@ const CHARTS = [
 ];
 
 /** @type {Record<string, import('../components/parts.js').Tone>} */
-const TONES = { MIRRORING: 'good', FAILED: 'bad', PROMOTING: 'warn' };
+const TONES = { MIRRORING: 'good', FAILED: 'bad', PROMOTING: 'warn', EQUAL: 'good', MOVED: 'good', DIFFERENT: 'bad' };
 
 /** @param {Api.TopicDescription} topic */
 export const isMirror = ({ mirror }) => Boolean(mirror && mirror.state !== 'PROMOTED');
@@ -43,10 +43,12 @@ export function writeModeBadge(topic) {
 /** @type {(name: string, options: Options) => Promise<Api.LinkDescription>} */
 async function describeLink(name, options) {
   const topics = [];
+  const warnings = [];
   for (let after = ''; ;) {
     const page = await call('Mirror.DescribeLink', { name, after }, options);
     topics.push(...page.topics);
-    if (!page.hasMore) return { ...page, topics };
+    warnings.push(...page.warnings);
+    if (!page.hasMore) return { ...page, topics, warnings: [...new Set(warnings)] };
     after = required(page.topics.at(-1)).name;
   }
 }
@@ -169,6 +171,22 @@ const topicTable = (info, topics) =>
     ],
   });
 
+/** @param {Api.MirrorComparison[]} comparisons */
+const comparisonTable = (comparisons) =>
+  table(comparisons, {
+    label: 'Topics and groups at both sides',
+    key: ({ kind, topic, group }) => `${kind} ${topic} ${group}`,
+    empty: 'Nothing to compare. Topics are compared until they are promoted.',
+    columns: [
+      { name: 'Name', value: ({ kind, topic, group }) => (kind === 'TOPIC' ? topic : `${topic} / ${group}`), style: 'title' },
+      { name: 'Kind', value: ({ kind }) => words(kind) },
+      numeric('Source', (row) => row.sourceOffset),
+      numeric('Here', (row) => row.targetOffset),
+      { name: 'State', value: ({ state }) => state, cell: ({ state }) => badge(words(state), TONES[state]) },
+      { name: 'Detail', value: ({ detail }) => detail, style: 'prose' },
+    ],
+  });
+
 /** @param {Api.LinkDescription} description */
 function linkButtons({ link: info, topics }) {
   const { name } = required(info);
@@ -203,6 +221,10 @@ export function mirrorPage(name, signal) {
       ]),
       when(metrics.value, (past) => chartsOf(past, name, CHARTS)),
       section('Topics', topicTable(required(description.link), description.topics)),
+      section('Offsets at both sides', [
+        findingList(description.warnings.map((warning) => ({ tone: 'warn', text: capitalized(warning) }))),
+        comparisonTable(description.topics.flatMap(({ comparisons }) => comparisons)),
+      ]),
       section('Definition', linkProperties(required(description.link))),
     ])}`;
 }
