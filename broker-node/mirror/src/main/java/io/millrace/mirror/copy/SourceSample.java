@@ -107,7 +107,8 @@ public record SourceSample(SourceReader reader, int maxBatchBytes, LongSupplier 
                     ? cursor.at(Math.max(cursor.offset(), bounds.value().logStart()))
                     : cursor;
         }
-        CommittedBatches read = CommittedBatches.of(found.value(), cursor.offset(), 0, maxBatchBytes);
+        CommittedBatches read = CommittedBatches.of(found.value(), cursor.offset(), 0, maxBatchBytes)
+                .validated();
         if (read.defect() != null) {
             throw failure(read.defect().reason().replaceFirst("^failed: ", ""));
         }
