@@ -79,7 +79,7 @@ final class MirrorReport {
         comparisons.forEach(one -> table.row(
                 one.kind(),
                 one.topic(),
-                Words.orDash(one.group()),
+                one.kind() != MirrorComparison.Kind.TOPIC && one.group().isEmpty() ? "''" : Words.orDash(one.group()),
                 count(one.sourceOffset()),
                 count(one.targetOffset()),
                 one.state(),

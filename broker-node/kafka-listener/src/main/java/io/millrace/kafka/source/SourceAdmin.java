@@ -59,7 +59,7 @@ final class SourceAdmin implements AutoCloseable {
     /** The protocols of groups that commit offsets. A group without members may have none. */
     private static final Set<String> CONSUMERS = Set.of("", "consumer", "streams");
 
-    /** Kafka 3.8 and 3.9 refuse requests for group configs, and are not asked again for this time. */
+    /** Kafka 3.8 and 3.9 refuse requests for group configs, and get no further one for this time. */
     private static final Duration UNSUPPORTED_PAUSE = Duration.ofMinutes(10);
 
     private final ClientProperties properties;
@@ -139,7 +139,13 @@ final class SourceAdmin implements AutoCloseable {
                     .orElse(Map.of())
                     .forEach((partition, offset) -> offsets.put(
                             new SourcePartition(partition.topic(), partition.partition()),
-                            new Committed(offset == null ? -1 : offset.startOffset(), -1, "")));
+                            offset == null
+                                    ? new Committed(-1, -1, "")
+                                    : new Committed(
+                                            offset.startOffset(),
+                                            -1,
+                                            "",
+                                            offset.lag().orElse(-1L))));
             return offsets;
         });
     }

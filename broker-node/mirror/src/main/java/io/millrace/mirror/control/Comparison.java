@@ -256,12 +256,10 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
                 return new Finding(
                         State.DIFFERENT, at(id, ours) + ", but no longer has an offset at the source." + RECOPY);
             }
-            Finding finding = theirs == null ? onlyHere(ours) : compare(id, theirs.offset(), ours, log);
+            Finding finding = theirs == null ? onlyHere(ours) : compare(id, theirs, ours, log);
             // A Millrace source has deleted the same records. Kafka deletes only whole segments.
-            boolean losesRecords = source != null
-                    && source.details() == null
-                    && ours.getOffset() >= log.getLogStart()
-                    && ours.getOffset() < log.getKeptFrom();
+            boolean losesRecords =
+                    isFromKafka() && ours.getOffset() >= log.getLogStart() && ours.getOffset() < log.getKeptFrom();
             return losesRecords && finding.state().compareTo(State.COPYING) < 0
                     ? new Finding(
                             State.DIFFERENT,
@@ -276,13 +274,14 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
                     : new Finding(State.MOVED, "has offsets only here");
         }
 
-        private Finding compare(PartitionId id, long theirs, Offset ours, MirrorPartitionOffsets log) {
-            SourceEnds.End sourceEnd = ends.of(new SourcePartition(topic, id.number()));
-            long end = Math.max(log.getLogEnd(), sourceEnd == null ? 0 : sourceEnd.offset());
+        private Finding compare(PartitionId id, Committed committed, Offset ours, MirrorPartitionOffsets log) {
+            long theirs = committed.offset();
+            long sourceEnd = ends.offset(new SourcePartition(topic, id.number()));
+            long end = Math.max(log.getLogEnd(), sourceEnd);
             long ahead = Longs.constrainToRange(ours.getOffset(), log.getLogStart(), end)
                     - Longs.constrainToRange(theirs, log.getLogStart(), end);
             if (ahead == 0) {
-                return Finding.EQUAL;
+                return redelivery(id, committed.finished(sourceEnd));
             }
             if (ours.getOrigin() == Origin.COPIED) {
                 return uncopied();
@@ -294,6 +293,21 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
                     State.DIFFERENT,
                     at(id, ours) + " and at " + theirs + " at the source, so it would "
                             + (ahead > 0 ? "skip" : "repeat") + " records." + RECOPY);
+        }
+
+        /** A source counts the finished records of a share group, but does not name them. Millrace also counts transaction markers. */
+        private Finding redelivery(PartitionId id, long finished) {
+            return finished == 0
+                    ? Finding.EQUAL
+                    : new Finding(
+                            isFromKafka() ? State.DIFFERENT : State.EQUAL,
+                            "would repeat up to " + finished + " acknowledged record(s) of partition " + id.number()
+                                    + ". To avoid that, let it catch up at the source");
+        }
+
+        private boolean isFromKafka() {
+            SourceTopic source = plan.source().topics().get(topic);
+            return source != null && source.details() == null;
         }
 
         private static String at(PartitionId id, Offset ours) {

@@ -50,7 +50,7 @@ final class GroupSurvey {
     }
 
     /** Reads the groups with their offsets in all mirrors of the link, because any of them can show that a group has moved. */
-    GroupSides read(LinkPlan plan, Scope scope) {
+    GroupSides read(LinkPlan plan, SourceEnds ends, Scope scope) {
         if (link.groups().isEmpty()) {
             return new GroupSides(Collections.emptySortedMap(), settings, TargetGroups.NONE, Map.of());
         }
@@ -64,7 +64,7 @@ final class GroupSurvey {
             boolean isShare = kind == GroupKind.SHARE;
             for (List<String> some :
                     Iterables.partition(Maps.filterValues(kinds, kind::equals).keySet(), GROUPS_AT_ONCE)) {
-                var offsets = isShare ? source.shareOffsets(some) : source.offsets(some, false);
+                var offsets = isShare ? shareOffsets(some, ends) : source.offsets(some, false);
                 some.forEach(name ->
                         groups.put(name, group(plan, name, isShare, listed.containsKey(name), offsets, assigned)));
             }
@@ -74,6 +74,17 @@ final class GroupSurvey {
             readSettings(listed.keySet());
         }
         return new GroupSides(Collections.unmodifiableSortedMap(groups), settings, here, Map.of());
+    }
+
+    private Answers<String, Map<SourcePartition, Committed>> shareOffsets(List<String> names, SourceEnds ends) {
+        var read = source.shareOffsets(names);
+        Map<String, Map<SourcePartition, Committed>> groups = new HashMap<>();
+        read.values().forEach((name, offsets) -> {
+            Map<SourcePartition, Committed> starts = new HashMap<>(offsets);
+            starts.replaceAll((partition, start) -> start.advanced(ends.offset(partition)));
+            groups.put(name, starts);
+        });
+        return new Answers<>(groups, read.problems());
     }
 
     TargetGroups readTarget(LinkPlan plan, Scope scope) {

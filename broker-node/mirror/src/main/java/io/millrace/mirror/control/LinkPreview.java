@@ -57,7 +57,8 @@ public record LinkPreview(LinkServices services, LinkEntry link) {
                     .withEnds(SourceEnds.NONE.with(bounds.values(), 0, 0));
             try {
                 view = view.withGroups(
-                        new GroupSurvey(services.target(), link, source).read(plan, GroupSurvey.Scope.ALL), 0);
+                        new GroupSurvey(services.target(), link, source).read(plan, view.ends(), GroupSurvey.Scope.ALL),
+                        0);
             } catch (FaultException e) {
                 warnings.add(
                         0, "the source's groups cannot be listed. " + e.fault().message());

@@ -174,7 +174,7 @@ final class LinkWorker implements AutoCloseable {
     }
 
     /**
-     * Returns those of some missing topics that the link is going to create. It asks the source, which may have got them
+     * Returns those of some missing topics that the link is going to create. It queries the source, which may have got them
      * since the last round. A link that has lost its source, or is paused and has no mirror, expects none.
      */
     List<String> expected(Namespace namespace, List<String> names) {
@@ -271,8 +271,8 @@ final class LinkWorker implements AutoCloseable {
                     link.paused() ? view.positionsMillis() : services.time().millis());
             return "";
         }
-        GroupSides read =
-                survey.read(plan, isFull || view.groups() == null ? GroupSurvey.Scope.ALL : GroupSurvey.Scope.OFFSETS);
+        GroupSides read = survey.read(
+                plan, view.ends(), isFull || view.groups() == null ? GroupSurvey.Scope.ALL : GroupSurvey.Scope.OFFSETS);
         if (link.paused()) {
             view = view.withGroups(read, view.positionsMillis());
             return "";

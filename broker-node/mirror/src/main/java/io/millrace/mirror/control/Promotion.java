@@ -117,7 +117,9 @@ public final class Promotion {
         });
         List<Topic> topics = mirrored();
         List<Topic> copied = check(worker, plan, topics);
-        GroupSides sides = topics.isEmpty() ? null : worker.survey().read(plan, GroupSurvey.Scope.ALL);
+        GroupSides sides = topics.isEmpty()
+                ? null
+                : worker.survey().read(plan, worker.view().ends(), GroupSurvey.Scope.ALL);
         Comparison comparison = new Comparison(plan, sides, worker.view().ends());
         List<Topic> complete = unblocked(copied, topic -> comparison.blocker(topic, Set.of(State.ACTIVE)));
         List<Topic> ready = quiet(worker, plan, complete);
@@ -126,7 +128,7 @@ public final class Promotion {
             ready = copyFinalState(worker, ready, sides);
             // The copy takes time, in which a client may have returned to the source.
             LinkPlan after = worker.plan();
-            GroupSides read = worker.survey().read(after, GroupSurvey.Scope.FINAL);
+            GroupSides read = worker.survey().read(after, worker.view().ends(), GroupSurvey.Scope.FINAL);
             sides = read.afterCopy(read.target(), faults);
             ready = agreed(worker, after, sides, quiet(worker, after, check(worker, after, ready)));
         }

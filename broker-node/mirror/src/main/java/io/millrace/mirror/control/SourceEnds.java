@@ -33,6 +33,12 @@ record SourceEnds(Map<SourcePartition, End> ends) {
         return ends.get(partition);
     }
 
+    /** Returns 0 for an end that is unknown. */
+    long offset(SourcePartition partition) {
+        End end = of(partition);
+        return end == null ? 0 : end.offset();
+    }
+
     /** Returns the ends after a response. Partitions without a result keep theirs. */
     SourceEnds with(Map<SourcePartition, MirrorSource.Bounds> seen, long nowMillis, long nowNanos) {
         Map<SourcePartition, End> next = new HashMap<>(ends);

@@ -67,8 +67,25 @@ public interface MirrorSource extends AutoCloseable {
         SHARE
     }
 
-    /** @param leaderEpoch -1: none */
-    record Committed(long offset, int leaderEpoch, String metadata) {}
+    /**
+     * @param leaderEpoch -1: none
+     * @param lag of a share group: its unfinished records from the offset on; -1: unknown
+     */
+    record Committed(long offset, int leaderEpoch, String metadata, long lag) {
+        public Committed(long offset, int leaderEpoch, String metadata) {
+            this(offset, leaderEpoch, metadata, -1);
+        }
+
+        /** Returns how many records from the offset on are known to be finished, given a log end that was read earlier. */
+        public long finished(long logEnd) {
+            return lag < 0 || offset < 0 ? 0 : Math.max(0, logEnd - offset - lag);
+        }
+
+        /** Skips the finished records if no other is left. Kafka's stored start offset trails the last acknowledgement. */
+        public Committed advanced(long logEnd) {
+            return lag == 0 ? new Committed(offset + finished(logEnd), leaderEpoch, metadata, 0) : this;
+        }
+    }
 
     /** @param logEnd the high watermark */
     record Bounds(long logStart, long lastStableOffset, long logEnd) {}

@@ -237,4 +237,17 @@ final class ComparisonTest {
         configs = Map.of(GROUP, Map.of("share.auto.offset.reset", "earliest"));
         assertState(State.EQUAL, "");
     }
+
+    @ParameterizedTest
+    @CsvSource({"-1, 40, EQUAL, ''", "60, 40, EQUAL, ''", "50, 40, DIFFERENT, repeat up to 10", "0, 100, EQUAL, ''"})
+    void theLagOfAShareGroupShowsAcknowledgementsAboveItsStart(long lag, long copied, State state, String detail) {
+        image = changed(image.raiseFormats(Formats.FOURTH));
+        group.setIsShare(true);
+        here.setShareGroup(GROUP).setOffset(copied);
+        Committed start = new Committed(40, -1, "", lag).advanced(100);
+        there.put(
+                GROUP,
+                new SourceGroup(true, true, ImmutableTable.of("orders", 0, start), Set.of(), Set.of("orders"), ""));
+        assertState(state, detail);
+    }
 }
