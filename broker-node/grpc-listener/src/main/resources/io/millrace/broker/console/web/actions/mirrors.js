@@ -108,8 +108,9 @@ export const promote = (link, topic) => ({
     effect:
       'Ends the copy and allows writes, for each topic that has all records and group offsets of the source. Stop the clients at the' +
       ' source first. With a Kafka source this takes ten seconds or more. It cannot be undone.',
-    command: command('mirror promote', topic ? [link, topic] : [link], { all: !topic, 'accept-differences': accept }),
-    run: () => call('Mirror.PromoteTopics', { link, topics: topic ? [topic] : [], all: !topic, acceptDifferences: accept }).then(outcome),
+    command: command('mirror promote', topic ? [link, topic] : [link], { all: !topic, 'accept-differences': !!accept }),
+    run: () =>
+      call('Mirror.PromoteTopics', { link, topics: topic ? [topic] : [], all: !topic, acceptDifferences: !!accept }).then(outcome),
     keepOpen: true,
   }),
 });
