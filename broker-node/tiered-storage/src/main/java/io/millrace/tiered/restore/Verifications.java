@@ -24,10 +24,12 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,11 +69,14 @@ public final class Verifications {
             RestoreRequest request = new RestoreRequest(repository, at, null, false, false);
             RestorePoints points = new RestorePoints(repositories);
             if (!points.meansOwn(request)) {
-                return read(points.choose(request), PackUsage::packs, listener).plan();
+                RestorePoint point = points.choose(request);
+                List<String> warnings =
+                        at == null ? points.unfinishedAfter(point).stream().toList() : List.of();
+                return read(point, warnings, PackUsage::packs, listener).plan();
             }
             return at == null
                     ? verifyNewest(PackUsage::packs, listener)
-                    : read(RestorePoints.require(repositories.current(), at), PackUsage::packs, listener)
+                    : read(RestorePoints.require(repositories.current(), at), List.of(), PackUsage::packs, listener)
                             .plan();
         });
     }
@@ -109,7 +114,8 @@ public final class Verifications {
 
     private record Result(RestorePlan plan, PackUsage usage, Set<PackId> checked, Set<PackId> damaged) {}
 
-    private static Result read(RestorePoint point, Function<PackUsage, Set<PackId>> choice, Listener listener) {
+    private static Result read(
+            RestorePoint point, List<String> warnings, Function<PackUsage, Set<PackId>> choice, Listener listener) {
         PackUsage usage = PackUsage.read(point.repository(), point.manifest(), () -> listener.checked(0, 0));
         PackListing packs = new PackListing(point);
         Set<PackId> chosen = choice.apply(usage);
@@ -125,9 +131,27 @@ public final class Verifications {
             listener.checked(checked, total);
         }
         RestorePlan plan = Inventory.of(point, new Translation(point.image(), RestoreRow.getDefaultInstance()), packs)
-                .plan(point.image().access().users().size(), List.of());
+                .plan(
+                        point.image().access().users().size(),
+                        Stream.concat(warnings.stream(), descriptionDamage(point.repository()).stream())
+                                .toList());
         requireKept(point.repository(), point.manifest().id());
         return new Result(plan, usage, chosen, damaged);
+    }
+
+    /** The {@link PackListing} reports a missing description. */
+    private static Optional<String> descriptionDamage(Repository repository) {
+        try {
+            var unused = repository.clusterId();
+        } catch (ObjectStoreException e) {
+            if (!e.isLoss()) {
+                throw e;
+            }
+            if (e.kind() == ObjectStoreException.Kind.DAMAGED) {
+                return Optional.of(e.getMessage() + ". A restore does not need it, but check the store for the cause.");
+            }
+        }
+        return Optional.empty();
     }
 
     /** Garbage collection deletes a manifest first. The objects that it deletes afterwards are not damage. */
@@ -148,7 +172,7 @@ public final class Verifications {
         BackupRow.Verification.Builder row = verified.getVerificationBuilder().setRestorePoint(newest.number());
         Result result;
         try {
-            result = read(RestorePoint.read(repository, newest), choice, listener);
+            result = read(RestorePoint.read(repository, newest), List.of(), choice, listener);
         } catch (ObjectStoreException e) {
             if (e.isLoss()) {
                 requireKept(repository, newest);
