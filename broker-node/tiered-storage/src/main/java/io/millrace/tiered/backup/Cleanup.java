@@ -135,18 +135,20 @@ record Cleanup(
     }
 
     /** Makes a restore point the oldest one. That also proves that neither a clone nor a later leader has taken over. */
-    private void keepFrom(Repository repository, long restorePoint) {
+    private BackupState keepFrom(Repository repository, long restorePoint) {
         check(repository);
         var unused = ownership().checkedManifests(repository, Long.MAX_VALUE);
         term.metadata().changeBackups(BackupCommand.newBuilder().setKeepFrom(restorePoint));
+        return term.image().backups();
     }
 
     private void collect(Repository repository, Manifest oldest) {
         term.pause(notice.remainingNanos(oldest.id().number()));
         Runnable check = () -> check(repository);
-        Runnable commit = () -> {
-            keepFrom(repository, oldest.id().number());
+        Supplier<BackupState> commit = () -> {
+            BackupState committed = keepFrom(repository, oldest.id().number());
             status.kept(oldest.id());
+            return committed;
         };
         long deleted = new GarbageCollector(repository, number(repository), check).collect(oldest, commit);
         if (deleted > 0) {
@@ -155,11 +157,7 @@ record Cleanup(
                     deleted,
                     oldest.id().number());
         }
-        BackupState state = term.image().backups();
-        ownership().locks().releaseUnused(state, oldest, () -> {
-            commit.run(); // a former leader would not know of a new restore
-            return term.image().backups().restore().equals(state.restore());
-        });
+        ownership().locks().releaseUnused(term.image().backups(), oldest, commit);
         status.locks(repository, ownership().locks());
     }
 

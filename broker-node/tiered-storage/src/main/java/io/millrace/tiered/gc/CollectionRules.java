@@ -55,6 +55,15 @@ public final class CollectionRules {
     }
 
     /**
+     * Returns the locks of the cluster's restores in its own repository, according to the metadata. The store may lack them,
+     * because a clone takes them for its own, and deletes them.
+     */
+    static List<ObjectId> restoreLocks(BackupState state, long oldestKept) {
+        long restored = state.restoredAfter(oldestKept);
+        return restored == 0 ? List.of() : List.of(new ObjectId(restored, 0));
+    }
+
+    /**
      * Returns the lock by which a fenced cluster keeps all that it has written. Clones have the same cluster id, so it is
      * identified by the cluster's last token.
      */

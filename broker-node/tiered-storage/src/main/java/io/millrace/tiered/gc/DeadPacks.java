@@ -2,6 +2,7 @@ package io.millrace.tiered.gc;
 
 import com.google.protobuf.ByteString;
 import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ObjectId;
@@ -10,9 +11,11 @@ import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.snapshot.BlockEntries;
 import io.millrace.tiered.repository.Repositories;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -29,9 +32,9 @@ public record DeadPacks(Repository repository, int number, ToLongFunction<Partit
      * Deletes the dead packs that no lock keeps, and returns their size.
      *
      * @param oldest the oldest kept restore point; null: there is none. Locks keep what was restored after it
-     * @param confirm throws if the metadata that the decisions used may be outdated
+     * @param confirm returns the metadata. It throws if the copy that the decisions used may be outdated
      */
-    public long delete(@Nullable Manifest oldest, Runnable confirm) {
+    public long delete(@Nullable Manifest oldest, Supplier<BackupState> confirm) {
         repository.requireDescription();
         Map<ObjectId, Boolean> named = oldest == null ? Map.of() : areDead(oldest);
         List<Repository.Listed> dead = repository
@@ -39,8 +42,9 @@ public record DeadPacks(Repository repository, int number, ToLongFunction<Partit
                 .filter(Repository.Listed::complete)
                 .filter(pack -> named.containsKey(pack.id()) ? named.get(pack.id()) : isDeadByIndex(pack))
                 .toList();
-        List<ObjectId> locks = repository.lockIds();
-        confirm.run();
+        List<ObjectId> locks = new ArrayList<>(repository.lockIds());
+        long kept = oldest == null ? 0 : oldest.id().number();
+        locks.addAll(CollectionRules.restoreLocks(confirm.get(), kept));
         long bytes = 0;
         for (Repository.Listed pack : dead) {
             if (!CollectionRules.isLocked(pack.id().number(), locks)) {

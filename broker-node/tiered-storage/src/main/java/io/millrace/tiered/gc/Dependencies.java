@@ -50,8 +50,7 @@ public record Dependencies(OwnLocks locks, BackupState state, List<Manifest> kep
     /** Whether the newest restore point shows what the cluster uses. */
     private boolean followsRestore() {
         return !kept.isEmpty()
-                && state.restore().getState() != RestoreRow.State.RUNNING
-                && kept.get(kept.size() - 1).id().number() > state.restore().getEndedAfter();
+                && state.followsRestore(kept.get(kept.size() - 1).id().number());
     }
 
     private long remainingBytes(UUID id) {

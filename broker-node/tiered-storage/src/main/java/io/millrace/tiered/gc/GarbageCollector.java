@@ -1,5 +1,6 @@
 package io.millrace.tiered.gc;
 
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.ObjectId;
@@ -12,6 +13,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,16 +29,16 @@ public record GarbageCollector(Repository repository, int number, Runnable check
      * Deletes what precedes a restore point, and returns how many objects that were. Nothing is deleted if the restore
      * point cannot be read.
      *
-     * @param commit makes the restore point the oldest kept one in the metadata. It throws if another leader or a clone
-     *     may be collecting
+     * @param commit makes the restore point the oldest kept one in the metadata, and returns that. It throws if another
+     *     leader or a clone may be collecting
      */
-    public long collect(Manifest oldest, Runnable commit) {
+    public long collect(Manifest oldest, Supplier<BackupState> commit) {
         // An unfinished copy of the repository may lack its locks.
         repository.requireDescription();
         long kept = oldest.id().number();
         PackUsage usage = PackUsage.read(repository, oldest, check);
         Set<ObjectId> parts = oldest.parts().stream().map(SnapshotPart::id).collect(Collectors.toSet());
-        commit.run();
+        var unused = commit.get();
 
         List<ObjectId> locks = new ArrayList<>(repository.lockIds());
         long deleted = 0;
@@ -53,7 +55,7 @@ public record GarbageCollector(Repository repository, int number, Runnable check
         // other.
         locks.addAll(repository.lockIds());
         // A later collection, or one of a clone, may have passed this restore point, and locks may have gone since.
-        commit.run();
+        locks.addAll(CollectionRules.restoreLocks(commit.get(), kept));
         if (!repository.hasManifest(oldest.id())) {
             throw ObjectStoreException.missing(repository.manifestKey(oldest.id()));
         }

@@ -1,6 +1,7 @@
 package io.millrace.tiered.gc;
 
 import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.internal.v1.RestoreRow;
 import io.millrace.objects.format.Lock;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
  * The locks by which a cluster keeps objects from garbage collection: those that it has restored, and those that it wrote
@@ -21,6 +23,7 @@ import java.util.function.Predicate;
  */
 public record OwnLocks(Repositories repositories, String clusterId) {
     private static final String RESTORE = "restore";
+    private static final String RESTORE_INTO = "restore into ";
     private static final String FENCED = "fenced";
     private static final String INIT = "init";
 
@@ -29,12 +32,21 @@ public record OwnLocks(Repositories repositories, String clusterId) {
      * cluster's own, and is read-only or full.
      */
     public boolean lockRestored(Repository repository, long number, RestoreRow restore, long nowMillis) {
-        Lock lock = new Lock(new ObjectId(number, random(restore)), clusterId, nowMillis, RESTORE);
+        Lock lock = new Lock(new ObjectId(number, random(restore)), clusterId, nowMillis, restoreReason(repository));
         if (!repositories.isCurrent(repository)) {
             return tryLock(repository, lock);
         }
         repository.putLock(lock);
         return true;
+    }
+
+    /** A lock in another repository names the cluster's own, because the writer there may be a clone with the same id. */
+    private String restoreReason(Repository locked) {
+        return repositories
+                .findCurrent()
+                .filter(own -> !own.equals(locked) && repositories.image().get().formats() >= Formats.FOURTH)
+                .map(own -> RESTORE_INTO + own.id())
+                .orElse(RESTORE);
     }
 
     private static boolean tryLock(Repository repository, Lock lock) {
@@ -68,7 +80,7 @@ public record OwnLocks(Repositories repositories, String clusterId) {
         repository.putLock(new Lock(id, clusterId, nowMillis, FENCED));
     }
 
-    /** Whether this cluster has written a lock for a restore. */
+    /** Whether this cluster has written a lock in its own repository for a restore. */
     public boolean isOfRestore(Lock lock) {
         return lock.clusterId().equals(clusterId) && lock.reason().equals(RESTORE);
     }
@@ -83,24 +95,46 @@ public record OwnLocks(Repositories repositories, String clusterId) {
     /**
      * Deletes the locks that no kept restore point needs.
      *
-     * @param oldestKept the cluster's oldest restore point; the earlier ones are deleted
-     * @param isLastRestore confirms that no other restore has begun, whose locks a listing may contain
+     * @param oldestKept the cluster's oldest restore point, which was collected
+     * @param confirm returns the metadata, and throws on a former leader. A listing may have the locks of a new restore
      */
-    public void releaseUnused(BackupState state, Manifest oldestKept, BooleanSupplier isLastRestore) {
-        RestoreRow restore = state.restore();
-        boolean followsRestore = restore.getState() != RestoreRow.State.RUNNING
-                && oldestKept.id().number() > restore.getEndedAfter();
+    public void releaseUnused(BackupState state, Manifest oldestKept, Supplier<BackupState> confirm) {
+        long kept = oldestKept.id().number();
+        BooleanSupplier isLastRestore = () -> confirm.get().restore().equals(state.restore());
         for (UUID id : state.repositories()) {
-            if (id.equals(state.repository(state.current()))
-                    || !oldestKept.repositories().containsValue(id.toString())) {
+            if (state.numberOf(id) == state.current()) {
+                release(id, lock -> isOfRestore(lock) && state.followsRestore(kept), isLastRestore);
+            } else if (!oldestKept.repositories().containsValue(id.toString())) {
                 release(
                         id,
-                        lock -> lock.reason().equals(RESTORE)
-                                ? followsRestore
-                                : CollectionRules.isCopyLock(state, lock.id()),
-                        isLastRestore);
+                        lock -> isUnusedElsewhere(lock, state, kept),
+                        () -> !isUsedBefore(id, state, kept) && isLastRestore.getAsBoolean());
             }
         }
+    }
+
+    private static boolean isUnusedElsewhere(Lock lock, BackupState state, long kept) {
+        if (lock.reason().equals(RESTORE)
+                || state.repositories().stream().anyMatch(own -> lock.reason().equals(RESTORE_INTO + own))) {
+            return state.followsRestore(kept);
+        }
+        // This lock also protects a restore that began before the cluster left the repository.
+        return CollectionRules.isCopyLock(state, lock.id()) && state.restoredAfter(kept) == 0;
+    }
+
+    /** Whether an earlier restore point uses a repository. A lock has kept its manifest, so it can still be restored. */
+    private boolean isUsedBefore(UUID other, BackupState state, long kept) {
+        Repository own = repositories.get(state.repositories().get(state.current() - 1));
+        return own.manifests(0).takeWhile(point -> point.number() < kept).anyMatch(point -> {
+            try {
+                return own.manifest(point).repositories().containsValue(other.toString());
+            } catch (ObjectStoreException e) {
+                if (!e.isLoss()) {
+                    throw e;
+                }
+                return false;
+            }
+        });
     }
 
     /** An unused repository may have been deleted. */

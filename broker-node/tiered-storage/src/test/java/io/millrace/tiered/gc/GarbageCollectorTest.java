@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.internal.v1.RestoreRow;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.fixture.FaultyStore.Operation;
 import io.millrace.objects.format.Lock;
@@ -20,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -107,6 +111,23 @@ class GarbageCollectorTest {
         assertThat(overtaken).failsWithin(TIMEOUT).withThrowableThat().withCauseInstanceOf(ObjectStoreException.class);
     }
 
+    @Test
+    void keepsTheObjectsOfItsOwnRestoreWithoutTheirLock() {
+        BackupState state = BackupState.NONE.withRestore(RestoreRow.newBuilder()
+                .setState(RestoreRow.State.DONE)
+                .setOwnObjects(1)
+                .setEndedAfter(2)
+                .build());
+        GarbageCollector collector = new GarbageCollector(repository, REPOSITORY, () -> {});
+
+        collector.collect(second, () -> state);
+        new DeadPacks(repository, REPOSITORY, partition -> 0, () -> {}).delete(second, () -> state);
+        assertThat(repository.packSize(FIRST_PACK)).isPresent();
+
+        collector.collect(writeRestorePoint(3, SECOND_PACK), () -> state);
+        assertThat(repository.packSize(FIRST_PACK)).isEmpty();
+    }
+
     /** Starts a collection on another thread, and returns when the store holds its request. */
     private CompletableFuture<Long> collectUntil(FaultyStore.Rule held, Manifest oldestKept) {
         CompletableFuture<Long> collection = CompletableFuture.supplyAsync(
@@ -117,13 +138,13 @@ class GarbageCollectorTest {
     }
 
     private static long collect(Repository repository, Manifest oldestKept) {
-        return new GarbageCollector(repository, REPOSITORY, () -> {}).collect(oldestKept, () -> {});
+        return new GarbageCollector(repository, REPOSITORY, () -> {}).collect(oldestKept, () -> BackupState.NONE);
     }
 
     private Manifest writeRestorePoint(long number, ObjectId pack) {
         SnapshotWriter snapshot = new SnapshotWriter(repository, () -> new ObjectId(number, 0));
         snapshot.add(SnapshotEntry.newBuilder()
-                .setPartition(SnapshotEntry.Partition.getDefaultInstance())
+                .setPartition(SnapshotEntry.Partition.newBuilder().setTopicId(IdBytes.of(new UUID(0, 1))))
                 .build());
         snapshot.add(SnapshotEntry.newBuilder()
                 .setBlock(SnapshotEntry.Block.newBuilder()

@@ -35,10 +35,10 @@ import io.millrace.testing.ManualTime;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +46,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -55,14 +56,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Backs up three real shards while clients write, and while clocks drift, writers and uploads stall, leaders change,
  * partitions move, requests to the store fail and a clone of the cluster runs. The order of the steps of backups and
- * garbage collection is modelled. A failure begins with its invariant:
+ * restores is modelled. A failure begins with its invariant:
  *
  * <ul>
  *   <li>CAUSE: a restore point contains the cause of each of its records, and a version of each partition.
  *   <li>CONTENT: shards and restore points have exactly the records that were written, and not trimmed or erased.
- *   <li>DELETED, LOCKED, CLONE: no row or kept restore point, restored cluster, or clone names a deleted pack.
+ *   <li>DELETED, LOCKED, CLONE: no row or restore point, restored cluster, or fenced cluster names a deleted pack.
  *   <li>TWO_WRITERS: of a cluster and its clone, at most one completes a backup that began after one of the other.
  *   <li>FENCED: only a restore point of another cluster fences a cluster.
+ *   <li>DEPOSED: no collection relies on locks that it listed after its term, since a successor releases locks.
  *   <li>OUTAGE: a failed request causes a retriable error.
  *   <li>ERASED: no block that a shard uses has an erased record.
  *   <li>Those of {@link BlockInvariants}.
@@ -99,7 +101,8 @@ final class BackupModel {
 
     private final List<Backup> backups = new ArrayList<>();
     private final ModelCluster cluster;
-    private @Nullable ModelClone clone;
+    private final ModelRestores restores;
+    private @Nullable ShardlessCluster clone;
     private long lastNumber;
     private boolean isMoving;
     private int restorePoints;
@@ -161,6 +164,7 @@ final class BackupModel {
         random = new Random(new SplittableRandom(seed).nextLong());
         store = new ModelStore(random);
         cluster = new ModelCluster(store, random);
+        restores = new ModelRestores(cluster, store, random);
         IntStream.rangeClosed(1, SHARDS).forEach(id -> nodes.add(new Node(id)));
         for (int i = 0; i < PARTITIONS; i++) {
             PartitionId id = new PartitionId(new UUID(1, 1), i);
@@ -174,8 +178,10 @@ final class BackupModel {
 
     static Progress run(long seed) {
         BackupModel model = new BackupModel(seed);
-        for (; model.steps < STEPS; model.steps++) {
-            model.step();
+        try (model.store) {
+            for (; model.steps < STEPS; model.steps++) {
+                model.step();
+            }
         }
         model.partitions.forEach(model::checkRecords);
         return model.progress();
@@ -187,7 +193,7 @@ final class BackupModel {
                 moves,
                 recalls,
                 blockChanges,
-                cluster.deletedPacks,
+                store.deletedPacks,
                 store.failedRequests,
                 cluster.wasFenced(),
                 clone != null && clone.cluster.wasFenced());
@@ -221,6 +227,7 @@ final class BackupModel {
             disturb(node, pick(partitions));
         }
         coordinate();
+        store.activities.step(this::checkObjects);
     }
 
     private void coordinate() {
@@ -233,9 +240,8 @@ final class BackupModel {
             // A new coordinator does not wait for the backup of its predecessor.
             attempt(() -> backups.add(new Backup(cluster.begin())));
         }
-        ModelClone running = clone;
-        if (running != null && random.nextInt(150) == 0) {
-            attempt(() -> inOrder(running.next()));
+        if (clone != null && random.nextInt(100) == 0) {
+            clone.act();
         }
         if (random.nextInt(200) == 0) {
             attempt(store::completeLateWrite);
@@ -246,11 +252,16 @@ final class BackupModel {
     @CanIgnoreReturnValue
     private boolean attempt(Runnable work) {
         boolean isDone = store.attempt(work);
-        cluster.check();
+        checkObjects();
+        return isDone;
+    }
+
+    private void checkObjects() {
+        restores.check();
         if (clone != null) {
             clone.check();
         }
-        return isDone;
+        cluster.history.check();
     }
 
     private void write(Node node) {
@@ -282,9 +293,9 @@ final class BackupModel {
         } else if (choice < 3) {
             node.stalledUntilStep = steps + random.nextInt(100);
         } else if (choice < 8) {
-            inOrder(cluster.collection());
+            cluster.startCleanup();
         } else if (choice == 8) {
-            inOrder(cluster.restore());
+            store.start(restores::intoAnotherCluster);
         } else if (choice == 30) {
             store.beginOutage();
         } else if (partition == null) {
@@ -303,7 +314,10 @@ final class BackupModel {
             List<ExtentRow> some = uploaded(owner, partition).stream()
                     .filter(block -> random.nextInt(4) > 0)
                     .toList();
-            inOrder(List.of(() -> send(owner, choice == 20 ? new DropBlocks(some) : new EvictBlocks(some))));
+            tasks.add(() -> {
+                send(owner, choice == 20 ? new DropBlocks(some) : new EvictBlocks(some));
+                return false;
+            });
         }
     }
 
@@ -324,9 +338,11 @@ final class BackupModel {
         var unused = node.shard().execute(command, 0);
     }
 
-    private void inOrder(List<Runnable> actions) {
-        Iterator<Runnable> next = actions.iterator();
-        tasks.add(() -> next.hasNext() && attempt(next.next()) && next.hasNext());
+    /** Gives each pack a topic of its own. */
+    private static Map<UUID, PackId> asTopics(Collection<PackId> packs) {
+        Map<UUID, PackId> topics = new TreeMap<>();
+        packs.forEach(pack -> topics.put(new UUID(4, pack.random()), pack));
+        return topics;
     }
 
     private void move(PartitionId id, Node source, Node target) {
@@ -442,7 +458,7 @@ final class BackupModel {
             if (clone == null && begun.number() == cluster.state().lastNumber() && random.nextBoolean()) {
                 List<PackId> used =
                         nodes.stream().flatMap(node -> packs(node).stream()).toList();
-                clone = new ModelClone(cluster, used, store, random);
+                clone = new ShardlessCluster(cluster.copy(), asTopics(used), store, random);
             }
         }
 
@@ -471,7 +487,7 @@ final class BackupModel {
                     require("CAUSE", cause == null || cause.offset() < ends.getOrDefault(cause.partition(), 0L), key);
                 }
             });
-            restorePoints += attempt(() -> cluster.putManifest(begun, named)) ? 1 : 0;
+            restorePoints += attempt(() -> cluster.putManifest(begun, asTopics(named))) ? 1 : 0;
         }
     }
 

@@ -16,6 +16,24 @@ class BackupModelTest {
         var unused = BackupModel.run(seed);
     }
 
+    @Seeds(12)
+    @AlsoNightly
+    void collectionsDeleteNothingThatIsNeeded(long seed) {
+        var unused = CollectionModel.run(seed);
+    }
+
+    @Test
+    void collectionsMakeProgressThatDependsOnlyOnTheSeed() {
+        List<CollectionModel.Progress> runs =
+                LongStream.range(0, 6).mapToObj(CollectionModel::run).toList();
+
+        assertThat(runs)
+                .anyMatch(run -> run.deletedPacks() > 10)
+                .anyMatch(run -> run.freedBytes() > 0)
+                .anyMatch(run -> run.restores() > 5);
+        assertThat(CollectionModel.run(0)).isEqualTo(runs.get(0));
+    }
+
     @Test
     void theModelMakesProgress() {
         List<Progress> runs = LongStream.range(0, 20).mapToObj(BackupModel::run).toList();

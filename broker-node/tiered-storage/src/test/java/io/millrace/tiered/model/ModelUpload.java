@@ -1,5 +1,6 @@
 package io.millrace.tiered.model;
 
+import io.millrace.objects.format.Repository;
 import io.millrace.replication.shard.ShardSnapshot;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.row.BlockRows;
@@ -34,6 +35,7 @@ final class ModelUpload {
     private final BackupModel world;
     private final BackupModel.Node node;
     private final int repository;
+    private final Repository target;
     private final long backup;
     private final Deque<Runnable> steps = new ArrayDeque<>();
     private CompletableFuture<?> call = CompletableFuture.completedFuture(null);
@@ -46,6 +48,7 @@ final class ModelUpload {
         this.world = world;
         this.node = node;
         this.repository = begun.repository();
+        this.target = begun.target();
         this.backup = begun.number();
         long sentNanos = world.now;
         steps.add(() -> clockNanos = node.time().getAsLong());
@@ -134,7 +137,7 @@ final class ModelUpload {
 
     private void store(MemoryPacks.Pack pack) {
         if (!pack.blocks().isEmpty()) {
-            steps.add(() -> world.store.write(() -> world.store.packs.put(pack)));
+            steps.add(() -> world.store.putPack(target, pack));
             steps.add(() -> call = node.shard()
                     .execute(new CommitBlocks(backup, pack.blocks()), 0)
                     .thenAccept(outcome -> outcome.orThrow("")));

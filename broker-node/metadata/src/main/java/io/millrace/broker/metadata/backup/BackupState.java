@@ -94,6 +94,17 @@ public record BackupState(
         return manifest.number() >= firstKnownNumber() && !begun.contains(manifest);
     }
 
+    /** Whether a restore point has the result of the latest restore. */
+    public boolean followsRestore(long restorePoint) {
+        return restore.getState() != RestoreRow.State.RUNNING && restorePoint > restore.getEndedAfter();
+    }
+
+    /** Returns the highest number of an own object that restores use, and that a restore point may not name; 0: none. */
+    public long restoredAfter(long restorePoint) {
+        long latest = restore.getState() == RestoreRow.State.FAILED ? 0 : restore.getOwnObjects();
+        return followsRestore(restorePoint) ? 0 : Math.max(latest, restore.getEarlierOwnObjects());
+    }
+
     /** Returns the state without what the routine of backups changes. */
     public BackupState withoutProgress() {
         return new BackupState(
@@ -224,9 +235,7 @@ public record BackupState(
 
     /** See {@link ErasedTopics#cleaned}. A restore point counts only if it has the topics of the latest restore. */
     public BackupState cleaned(List<UUID> topics, long restorePoint) {
-        return restore.getState() == RestoreRow.State.RUNNING || restorePoint <= restore.getEndedAfter()
-                ? this
-                : with(erasures.cleaned(topics, restorePoint));
+        return followsRestore(restorePoint) ? with(erasures.cleaned(topics, restorePoint)) : this;
     }
 
     /** Records the start of a restore, whose blocks may share their packs with erased records. */

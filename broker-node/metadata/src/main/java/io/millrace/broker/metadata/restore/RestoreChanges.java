@@ -12,6 +12,8 @@ import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -62,7 +64,7 @@ public final class RestoreChanges {
         }
         long floor = Math.max(last.getProducerIdFloor(), wanted.getProducerIdFloor());
         BackupState backups = image.backups()
-                .restoring(wanted.toBuilder()
+                .restoring(withOwnObjects(image, wanted, repositories)
                         .setState(RestoreRow.State.RUNNING)
                         .setProducerIdFloor(floor)
                         .addAllShards(image.shards().values().stream()
@@ -77,6 +79,21 @@ public final class RestoreChanges {
                 .backups(backups)
                 .nextProducerId(Math.max(floor, image.nextProducerId()))
                 .build());
+    }
+
+    /** Records which objects the cluster's own garbage collection must keep. */
+    private static RestoreRow.Builder withOwnObjects(ClusterImage image, RestoreRow wanted, List<UUID> repositories) {
+        BackupState state = image.backups();
+        UUID own = state.repository(state.current());
+        RestoreRow.Builder restore = wanted.toBuilder();
+        if (own == null || image.formats() < Formats.FOURTH) {
+            return restore;
+        }
+        if (repositories.contains(own)) {
+            restore.setOwnObjects(
+                    wanted.getRepository().equals(IdBytes.of(own)) ? wanted.getBackup() : state.lastNumber());
+        }
+        return restore.setEarlierOwnObjects(state.restoredAfter(state.oldestKept()));
     }
 
     /**
