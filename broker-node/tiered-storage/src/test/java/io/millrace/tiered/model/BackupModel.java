@@ -314,11 +314,15 @@ final class BackupModel {
             List<ExtentRow> some = uploaded(owner, partition).stream()
                     .filter(block -> random.nextInt(4) > 0)
                     .toList();
-            tasks.add(() -> {
-                send(owner, choice == 20 ? new DropBlocks(some) : new EvictBlocks(some));
-                return false;
-            });
+            later(() -> send(owner, choice == 20 ? new DropBlocks(some) : new EvictBlocks(some)));
         }
+    }
+
+    private void later(Runnable action) {
+        tasks.add(() -> {
+            attempt(action);
+            return false;
+        });
     }
 
     /** Downloads some offloaded blocks, and proposes them some time later. */
@@ -328,10 +332,10 @@ final class BackupModel {
                         && store.packs.packs.containsKey(block.location().pack()))
                 .map(block -> new Downloaded(block, store.packs.bytes(block)))
                 .toList();
-        inOrder(List.of(() -> {
+        later(() -> {
             var unused =
                     node.shard().blockCommands().proposeRecall(some).thenAccept(result -> recalls += result.changed());
-        }));
+        });
     }
 
     private static void send(Node node, ShardCommand<?> command) {
