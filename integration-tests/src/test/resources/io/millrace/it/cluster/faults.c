@@ -202,6 +202,8 @@ int ftruncate(int fd, off_t size) {
 SAME(ftruncate64, ftruncate);
 
 static void cap(struct statvfs *answer) {
+    /* The host's disk appears at most half full, so that no test depends on the files of others. */
+    if (now != &healthy && answer->f_blocks > 2 * answer->f_bavail) answer->f_blocks = 2 * answer->f_bavail;
     int64_t left = now->free_bytes;
     if (left >= 0 && (uint64_t)left / answer->f_frsize < answer->f_bavail) {
         answer->f_bavail = answer->f_bfree = (uint64_t)left / answer->f_frsize;

@@ -35,7 +35,10 @@ public final class Packs {
         if (header.getInt() != MAGIC) {
             throw ObjectStoreException.damaged(key, "it has no pack header");
         }
-        Repository.checkFormat(key, header.getInt());
+        // The header has no checksum. A pack of a newer format is only named by a manifest that is refused earlier.
+        if (header.getInt() != Repository.FORMAT) {
+            throw ObjectStoreException.damaged(key, "its header has an unknown format");
+        }
         ByteBuffer trailer = ByteBuffer.wrap(store.get(key, size - TRAILER_BYTES, TRAILER_BYTES));
         int length = trailer.getInt();
         int checksum = trailer.getInt();

@@ -43,11 +43,7 @@ final class OffloadParts {
                         host.config().backup().retention(),
                         host.environment().time())::describe);
 
-        DiskExcess disks = new DiskExcess(role.leaders(), role::isReachable, host.nanos());
-        disks.register(
-                host.directory().root().toFile()::getTotalSpace,
-                core.appends().space()::usable,
-                host.config().storage().diskReserveBytes());
+        DiskExcess disks = reportDisk(host, role, core);
         TaskFailures failures = host.scheduler().failures("offloading");
         Evictor evictor = new Evictor(
                 host.view()::image,
@@ -75,6 +71,7 @@ final class OffloadParts {
 
     /** A broker without an object store still has to know whether the cluster needs one. */
     static void startWithoutStore(Host host, ClusterRole role, CoreParts built, ClusterOffloads offloads) {
+        var unused = reportDisk(host, role, built.core());
         new LedOffloads(
                         role.own().shards()::shards,
                         host.view()::image,
@@ -85,6 +82,15 @@ final class OffloadParts {
                 .erasures()
                 .backups()
                 .omitWhile(() -> offloads.needForStore(offloads.status()).isEmpty());
+    }
+
+    private static DiskExcess reportDisk(Host host, ClusterRole role, Core core) {
+        DiskExcess disks = new DiskExcess(role.leaders(), role::isReachable, host.nanos());
+        disks.register(
+                host.directory().root().toFile()::getTotalSpace,
+                core.appends().space()::usable,
+                host.config().storage().diskReserveBytes());
+        return disks;
     }
 
     private static void startRecall(Host host, ClusterRole role, StoredBlocks blocks, DiskExcess disks) {

@@ -7,6 +7,7 @@ import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.internal.v1.CountOffloadedRequest;
 import io.millrace.internal.v1.CountOffloadedResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.RestoreRow;
 import io.millrace.v1.OffloadStatus;
 import java.time.Duration;
 import java.util.List;
@@ -30,6 +31,7 @@ public record ClusterOffloads(
         // A partition that has moved meanwhile may be in the count of neither shard.
         boolean isComplete = !counts.isEmpty()
                 && counts.keySet().containsAll(before.servingShards())
+                && before.backups().restore().getState() != RestoreRow.State.RUNNING
                 && before.layout().equals(image.get().layout());
         OffloadStatus.Builder sum = OffloadStatus.newBuilder().setComplete(isComplete);
         for (CountOffloadedResponse.Shard shard : counts.values()) {

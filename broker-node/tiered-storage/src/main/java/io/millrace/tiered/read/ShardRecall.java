@@ -1,5 +1,6 @@
 package io.millrace.tiered.read;
 
+import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -23,6 +24,7 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.tiered.repository.StoreFaults;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -182,8 +184,13 @@ final class ShardRecall {
         Formats.require(Formats.FOURTH, image, "Recalling offloaded records");
         requireNoVerification();
         ShardEntry entry = image.shards().get(shard.id());
+        List<Integer> brokers = new ArrayList<>(entry == null ? List.of() : entry.replicas());
+        LeaderClient leaders = services.disks().leaders();
+        if (brokers.stream().noneMatch(leaders::isLocal)) {
+            brokers.add(leaders.self()); // a leader that is being drained still stores the records
+        }
         long room = Math.max(neededBytes, BlockPlan.MAX_BYTES);
-        for (int broker : entry == null ? List.<Integer>of() : entry.replicas()) {
+        for (int broker : brokers) {
             room = Math.min(room, services.disks().requireRoom(broker, neededBytes));
         }
         return room;

@@ -38,8 +38,7 @@ record PackDamage(String reason, IntPredicate affects) {
                     : Optional.of(new PackDamage(
                             "object " + repository.packKey(pack) + " fails its checksum", damaged::contains));
         } catch (ObjectStoreException e) {
-            // No pack is newer than the manifest that names it, so a newer format is a damaged header.
-            if (!e.isLoss() && e.kind() != ObjectStoreException.Kind.NEWER_FORMAT) {
+            if (!e.isLoss()) {
                 throw e;
             }
             return Optional.of(new PackDamage(

@@ -37,6 +37,10 @@ final class Run {
     private final long deadlineNanos;
     private final Set<PackId> vacated;
     private final Supplier<Repository> repository;
+
+    /** As of before the snapshot, so that no block has later formats than the metadata of its restore point. */
+    private final int formats;
+
     private volatile boolean isCancelled;
 
     Run(
@@ -47,6 +51,7 @@ final class Run {
             LongSupplier nanos) {
         this.request = request;
         this.repositories = repositories;
+        this.formats = repositories.image().get().formats();
         this.configs = configs;
         this.random = random;
         this.nanos = nanos;
@@ -94,7 +99,7 @@ final class Run {
 
     /** Returns a plan whose block the cluster's formats allow. */
     BlockPlan inFormats(BlockPlan plan) {
-        return image().formats() >= Formats.FOURTH ? plan : plan.withoutEarlierTimes();
+        return formats >= Formats.FOURTH ? plan : plan.withoutEarlierTimes();
     }
 
     boolean wantsFullSnapshots() {

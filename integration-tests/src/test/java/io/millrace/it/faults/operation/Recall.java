@@ -13,7 +13,7 @@ public final class Recall extends Operation {
 
     @Override
     String perform() {
-        String value = progress() % 2 == 0 ? "off" : "on";
+        String value = progress() % 3 == 1 ? "off" : "on";
         set(value);
         return "offload=" + value;
     }

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * Reads which records of a shard are in the object store, as of the last applied entry. Thread safe. Faults:
@@ -66,16 +67,16 @@ public record BlockReads(GroupReads.Source source) {
         return read(rows -> BlockRows.isOffloaded(rows, block));
     }
 
-    /** Returns the uploaded or offloaded block that begins below the log start, and so may contain trimmed records. */
+    /** Returns the block, or else the extent, that begins below the log start, and so may contain trimmed records. */
     public Optional<ExtentRow> partlyTrimmed(PartitionId id) {
         return read(id, (rows, partition) -> {
             long start = partition.logStart();
             ExtentRow first = ExtentRows.locate(rows, partition.handle(), start);
-            return Optional.ofNullable(
-                            first != null && first.isOffloaded()
-                                    ? first
-                                    : BlockRows.locate(rows, partition.handle(), start))
-                    .filter(block -> block.baseOffset() < start);
+            return Stream.concat(
+                            Stream.ofNullable(BlockRows.locate(rows, partition.handle(), start)),
+                            Stream.ofNullable(first))
+                    .filter(row -> row.baseOffset() < start)
+                    .findFirst();
         });
     }
 

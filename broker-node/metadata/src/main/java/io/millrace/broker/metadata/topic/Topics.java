@@ -293,6 +293,10 @@ public record Topics(
         if (CleanupConfig.NONE.equals(TopicSetting.CLEANUP_POLICY.text(config))) {
             Formats.require(Formats.THIRD, metadata.image(), "A topic without a cleanup policy");
         }
+        if (metadata.image().formats() < TopicSetting.OFFLOAD.formats()) {
+            // A script may copy all effective settings of another topic, which include this default.
+            config.remove(TopicSetting.OFFLOAD.key(), "on");
+        }
         for (TopicSetting setting : TopicSetting.values()) {
             if (config.containsKey(setting.key())) {
                 Formats.require(setting.formats(), metadata.image(), "The topic setting " + setting.key());

@@ -69,6 +69,8 @@ public final class BlockPlans {
                 .toList();
         List<BlockPlan> merges = new ArrayList<>();
         int alike = 0;
+        // A queue's blocks may have too many append times to merge. Trying each of their windows would be slow.
+        boolean skipsWindows = blocks.size() >= MERGED && precision(rows, partition) == Precision.FINE;
         for (int i = 0; i < blocks.size() && blocks.size() >= MERGED; i++) {
             ExtentRow block = blocks.get(i);
             boolean continues = i > 0
@@ -79,6 +81,8 @@ public final class BlockPlans {
                     : merge(rows, partition, blocks.subList(i + 1 - MERGED, i + 1), maxSpanMillis);
             if (merge != null) {
                 merges.add(merge);
+            }
+            if (merge != null || (skipsWindows && alike == MERGED)) {
                 alike = 0;
             }
         }
