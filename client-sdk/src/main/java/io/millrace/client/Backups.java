@@ -68,7 +68,7 @@ public final class Backups {
      * @param liveBytes of records that the newest restore point uses, as of the last garbage collection
      * @param deadBytes of other records
      * @param restore the cluster's latest restore
-     * @param newestAgeMillis the age of the newest restore point. It grows while the cluster is idle
+     * @param newestAgeMillis the age of the newest restore point. It grows while the cluster is idle. 0: unknown
      * @param verification null: no restore point was verified yet
      * @param dependencies the other repositories that the cluster still needs
      */

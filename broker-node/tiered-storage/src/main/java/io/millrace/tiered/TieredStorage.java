@@ -98,7 +98,8 @@ public final class TieredStorage {
     /** See {@link Verifications#verify}. */
     public RestorePlan verify(Caller caller, String repository, @Nullable Instant at, Verifications.Listener listener) {
         requireAdministrator(caller);
-        return parts().verifications().verify(repository, at, listener);
+        long written = parts().commands().status().getNewest().getNumber();
+        return parts().verifications().verify(repository, at, written, listener);
     }
 
     /** See {@link Restores#plan}. */

@@ -56,7 +56,7 @@ public final class BackupReport {
                         + (status.backlogBytes() > 0
                                 ? ", " + Figures.bytes(status.backlogBytes()) + " to upload"
                                 : ""));
-        if (status.newest() != null) {
+        if (status.newestAgeMillis() > 0) {
             add(lines, "newest", "taken " + ago(status.newestAgeMillis()));
             add(lines, "verified", verification(status));
         }
@@ -117,9 +117,9 @@ public final class BackupReport {
         long bytes = dependency.remainingBytes();
         String need = bytes == 0
                 ? "earlier restore points need it"
-                : (bytes < 0 ? "its records" : Figures.bytes(bytes)) + " still to copy";
+                : bytes < 0 ? "records may not be copied yet" : Figures.bytes(bytes) + " still to copy";
         return "repository " + dependency.repository() + ": " + need
-                + (dependency.locked() ? "" : "; not locked, because it is read-only or full");
+                + (dependency.locked() ? "" : "; not locked, because it is read-only, full or missing");
     }
 
     static String describe(Restore.Progress restore) {

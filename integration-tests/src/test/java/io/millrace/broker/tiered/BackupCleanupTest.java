@@ -23,8 +23,10 @@ import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.DeleteTopicRequest;
 import io.millrace.v1.EraseRecordsRequest;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -123,8 +125,17 @@ final class BackupCleanupTest {
             String repository = backUp(broker).getRepository();
             delete(broker, "orders");
 
+            // The snapshots become unreadable after the backup has read them back.
+            FaultyStore.Rule manifest = store.faults.hold(Operation.PUT, "/manifests/");
+            CompletableFuture<?> pruning =
+                    CompletableFuture.runAsync(() -> prune(broker), task -> new Thread(task).start());
+            await().until(() -> manifest.hits() > 0);
             FaultyStore.Rule snapshots = store.faults.fail(Operation.GET, "/snapshots/");
-            assertThatExceptionOfType(FaultException.class).isThrownBy(() -> prune(broker));
+            manifest.end();
+            assertThat(pruning)
+                    .failsWithin(Duration.ofSeconds(90))
+                    .withThrowableThat()
+                    .withMessageContaining("/snapshots/");
             snapshots.end();
             assertThat(store.faults.requests(Operation.DELETE)).isZero();
 

@@ -9,10 +9,12 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.BackupStatus;
 import io.millrace.objects.format.Repository;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.Nightly;
 import io.millrace.tiered.restore.RestorePlan;
 import io.millrace.tiered.restore.RestoreRequest;
 import io.millrace.v1.AlterTopicConfigRequest;
@@ -183,6 +185,32 @@ final class BackupFencingTest {
                     .planRestore(Caller.BROKER, new RestoreRequest("", null, null, false, false));
             assertThat(plan.damage()).singleElement().asString().contains("orders", "offsets 0 to 0", lost);
             assertThat(plan.warnings()).singleElement().asString().contains("only verified");
+        }
+    }
+
+    @Test
+    @Nightly
+    void anOriginalWhoseBackupsFailNoticesACloneThatFreesAFullStore() throws IOException {
+        String shared;
+        try (BackedUpBroker broker = new BackedUpBroker(store, directory.resolve("original"))) {
+            broker.send("orders", "common-record");
+            shared = broker.backups.create().repository();
+        }
+        copy(directory.resolve("original"), directory.resolve("clone"));
+        store.faults.full("/snapshots/");
+        try (BackedUpBroker original = new BackedUpBroker(store, directory.resolve("original"));
+                BackedUpBroker clone = new BackedUpBroker(store, directory.resolve("clone"))) {
+            for (int i = 0; i < BackupState.KEPT_TOKENS + 3; i++) {
+                assertThatExceptionOfType(FaultException.class).isThrownBy(() -> backUp(original.broker));
+            }
+            clone.client.admin().deleteTopic("orders");
+
+            assertThatExceptionOfType(FaultException.class)
+                    .isThrownBy(() -> clone.broker.broker.tieredStorage().prune(Caller.BROKER))
+                    .withMessageContaining("still full");
+
+            assertThat(status(original.broker).getState()).isEqualTo(BackupStatus.State.FENCED);
+            assertThat(store.hasInPacks(shared, "common-record")).isTrue();
         }
     }
 }

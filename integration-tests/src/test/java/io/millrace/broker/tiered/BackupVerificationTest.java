@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.millrace.client.Backups;
 import io.millrace.client.Restore;
 import io.millrace.objects.fixture.FaultyStore;
+import io.millrace.objects.format.Repository;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -77,6 +78,11 @@ final class BackupVerificationTest {
             assertThat(status.verification())
                     .extracting("checkedBytes", "totalBytes", "damaged")
                     .containsExactly(repaired.bytes(), repaired.bytes(), false);
+
+            Repository repository = store.repository(status.repository());
+            repository.delete(repository.manifestKey(
+                    store.newest(StoredBackups.status(broker.broker)).id()));
+            assertThatThrownBy(broker.backups::verify).hasMessageContaining("The manifest of restore point");
         }
     }
 
@@ -86,6 +92,7 @@ final class BackupVerificationTest {
             FaultyStore.Rule corruption = store.faults.corrupt("/packs/");
             broker.send("orders", LARGE);
             await().until(() -> broker.broker.metric("millrace_backup_damaged") == 1);
+            assertThatThrownBy(broker.backups::prune).hasMessageContaining("has damaged packs");
 
             corruption.end();
 

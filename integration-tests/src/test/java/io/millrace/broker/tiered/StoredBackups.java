@@ -35,6 +35,7 @@ import org.awaitility.core.ConditionFactory;
 final class StoredBackups {
     final Path root;
     final FaultyStore faults;
+    private final DirectoryStore directory;
 
     StoredBackups(Path root) {
         try {
@@ -42,7 +43,8 @@ final class StoredBackups {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        this.faults = new FaultyStore(new DirectoryStore(root));
+        this.directory = new DirectoryStore(root);
+        this.faults = new FaultyStore(directory);
     }
 
     static ConditionFactory await() {
@@ -79,7 +81,7 @@ final class StoredBackups {
     }
 
     Repository repository(String id) {
-        return new Repository(new DirectoryStore(root), id);
+        return new Repository(directory, id);
     }
 
     Manifest newest(BackupStatus status) {

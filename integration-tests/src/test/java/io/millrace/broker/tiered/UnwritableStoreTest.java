@@ -110,7 +110,9 @@ final class UnwritableStoreTest {
         try (BackedUpBroker broker = startWithSource(new StoredBackups(directory.resolve("own")), "data")) {
             await().until(() -> broker.backups.status().error().contains("millrace backup init"));
 
-            broker.backups.initRepository();
+            assertThat(broker.backups.initRepository().dependencies())
+                    .extracting(Backups.Dependency::repository)
+                    .containsExactly(former);
 
             assertIndependent(broker, former, "a");
         }

@@ -244,12 +244,12 @@ public record Repository(ObjectStore store, String id) {
         return manifest;
     }
 
-    /** Returns the shard time of a restore point. A damaged manifest has only its date. */
+    /** Returns the shard time of a restore point. Of a damaged or archived manifest, only the date is known. */
     public long shardMillis(ManifestId point) {
         try {
             return manifest(point).shardMillis();
         } catch (ObjectStoreException e) {
-            if (!e.isLoss()) {
+            if (!e.isLoss() && e.kind() != Kind.DENIED) {
                 throw e;
             }
             return point.timeMillis();
@@ -267,6 +267,23 @@ public record Repository(ObjectStore store, String id) {
         }
         return jsonNames(list("manifests", id + "/manifests/" + ObjectId.digits(Math.max(0, fromNumber))))
                 .flatMap(name -> ManifestId.parse(name).stream());
+    }
+
+    // ---- notices
+
+    /** A notice stands in for a manifest that a full store has no room for, so that a clone sees the other writer. */
+    public String noticeKey(ManifestId backup) {
+        return id + "/manifests/" + backup + ".notice";
+    }
+
+    public void putNotice(ManifestId backup) {
+        store.put(noticeKey(backup), ByteBuffer.wrap(new byte[] {'\n'}));
+    }
+
+    /** Lists the restore points and the notices from a number on, lazily. */
+    public Stream<ManifestId> manifestsAndNotices(long fromNumber) {
+        return list("manifests", id + "/manifests/" + ObjectId.digits(fromNumber))
+                .flatMap(entry -> ManifestId.parse(entry.key().replaceAll(".*/|\\.(json|notice)$", "")).stream());
     }
 
     // ---- locks

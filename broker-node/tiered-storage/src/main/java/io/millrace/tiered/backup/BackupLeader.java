@@ -198,7 +198,7 @@ final class BackupLeader implements Controller {
     /** On the thread of the cleanup, so that the restore point does not expire meanwhile. */
     void verifyIfDue() {
         if (status.newestNumber() > 0 && services.repositories().isUsable() && sampling.isDue()) {
-            succeeds(Work.VERIFICATION, sampling::run);
+            succeeds(Work.VERIFICATION, () -> sampling.run(status.newestNumber()));
         }
     }
 
@@ -218,8 +218,8 @@ final class BackupLeader implements Controller {
         try {
             ownership.lockIfFenced();
             BackupState state = term.image().backups();
-            if (state.lastNumber() > 0 && services.repositories().isUsable()) {
-                var unused = ownership.checkedManifests(ownership.current(state), Long.MAX_VALUE);
+            if (state.lastNumber() > 0 && !state.isFenced()) {
+                ownership.checkWriters(status.newestNumber() + 1, backups::isForeign);
             }
         } catch (FaultException | ObjectStoreException e) {
             // The status shows a fence, and the next backup or verification reports a store that fails.
@@ -227,12 +227,12 @@ final class BackupLeader implements Controller {
         }
     }
 
-    /** See {@link Cleanup#prune}. On the thread of the cleanup. */
+    /** See {@link Pruning#run}. On the thread of the cleanup. */
     void prune(Supplier<Manifest> backup) {
         if (term.image().backups().current() == 0) {
             var unused = backup.get();
         }
-        cleanup.prune(backup);
+        new Pruning(services, term, backups, cleanup).run(backup);
         status.ended(Work.CLEANUP, null);
         findDependencies();
     }

@@ -8,7 +8,6 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.metadata.snapshot.MetadataSnapshot;
 import io.millrace.common.Faults;
-import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.AwaitBackupResponse;
 import io.millrace.internal.v1.BackupCommand;
@@ -20,9 +19,9 @@ import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.format.SnapshotPart;
 import io.millrace.objects.format.SnapshotWriter;
-import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.repository.Repositories;
+import io.millrace.tiered.repository.StoreFaults;
 import io.millrace.tiered.upload.PartMessages;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +33,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +57,12 @@ final class BackupSequence {
     private final StatusBoard status;
     private final CloneNotice notice;
     private final AtomicBoolean wantsFull = new AtomicBoolean();
+
+    /** The term's tokens derive from this random number, so that it recognizes all its own manifests. */
+    private final long tokenBase;
+
+    private final AtomicLong firstNumber = new AtomicLong(Long.MAX_VALUE);
+    private volatile boolean lacksSpaceToVacate;
 
     @GuardedBy("vacating")
     private final Set<PackId> vacating = new LinkedHashSet<>();
@@ -83,6 +89,7 @@ final class BackupSequence {
         this.calls = new BrokerCalls(services, term);
         this.status = status;
         this.notice = notice;
+        this.tokenBase = services.random().nextLong();
     }
 
     /** Has the next backups upload the live blocks of these packs again, instead of those chosen earlier. */
@@ -184,6 +191,7 @@ final class BackupSequence {
             if (snapshot.failures().isEmpty() && snapshot.misses().isEmpty()) {
                 Manifest manifest = write(repository, begun, snapshot, isFull);
                 status.backlog(0);
+                lacksSpaceToVacate = snapshot.isStoreFull();
                 if (snapshot.shards().values().stream().allMatch(AwaitBackupResponse.Shard::getVacated)) {
                     vacated.forEach(damaged::remove);
                     synchronized (vacating) {
@@ -202,24 +210,29 @@ final class BackupSequence {
         Iterable<String> causes = Iterables.concat(snapshot.failures(), snapshot.misses());
         String message = "The backup failed to create a restore point. "
                 + String.join(" ", Iterables.limit(causes, MAX_SHOWN_CAUSES));
-        return snapshot.shards().values().stream().anyMatch(AwaitBackupResponse.Shard::getStoreFull)
-                ? Faults.failed(
-                        ErrorCode.SHARD_UNAVAILABLE,
-                        Repositories.RESOURCE,
-                        message,
-                        new ObjectStoreException(ObjectStoreException.Kind.FULL, message))
-                : Faults.unavailable(Repositories.RESOURCE, message);
+        return snapshot.isStoreFull() ? StoreFaults.full(message) : Faults.unavailable(Repositories.RESOURCE, message);
     }
 
     private BackupState.Begun begin() {
-        BackupState.Begun begun = new BackupState.Begun(
-                term.image().backups().lastNumber() + 1, services.random().nextLong());
+        long number = term.image().backups().lastNumber() + 1;
+        BackupState.Begun begun = new BackupState.Begun(number, tokenBase + number);
         term.metadata()
                 .changeBackups(BackupCommand.newBuilder()
                         .setBegin(BackupRow.Begun.newBuilder()
                                 .setNumber(begun.number())
                                 .setToken(begun.token())));
+        firstNumber.accumulateAndGet(number, Math::min);
         return begun;
+    }
+
+    /** Whether a manifest has a number that this term has used or not reached, and was written by another cluster. */
+    boolean isForeign(ManifestId manifest) {
+        return manifest.number() >= firstNumber.get() && manifest.token() != tokenBase + manifest.number();
+    }
+
+    /** Whether the last restore point succeeded, but the store had no room for the blocks of vacated packs. */
+    boolean lacksSpaceToVacate() {
+        return lacksSpaceToVacate;
     }
 
     private StartBackupRequest request(long number, Repository repository, boolean isFull, List<PackId> vacated) {

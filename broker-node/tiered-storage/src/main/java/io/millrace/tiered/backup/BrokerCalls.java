@@ -92,26 +92,27 @@ record BrokerCalls(BackupServices services, MetadataTerm term) {
     }
 
     /**
-     * Returns the difference between the date and this broker's monotonic clock, in milliseconds. The date is the median of the
-     * brokers' system clocks. It is rounded up, so that no restore point seems to precede a change that it contains.
+     * Returns the difference between the date and this broker's monotonic clock, in milliseconds. The date is that of its system
+     * clock, unless the median of all brokers differs from it by more than a call can take.
      */
     long dateOffsetMillis() {
-        List<Long> offsets = each(reachable(), broker -> {
-                    long sentMillis = TimeUnit.NANOSECONDS.toMillis(services.now());
-                    return query(broker, QueryBackupRequest.getDefaultInstance(), SHORT_NANOS)
-                                    .getWallMillis()
-                            + 1
-                            - sentMillis;
-                })
+        List<Long> offsets = each(
+                        reachable(),
+                        broker -> offsetMillis(query(broker, QueryBackupRequest.getDefaultInstance(), SHORT_NANOS)
+                                .getWallMillis()))
                 .values()
                 .stream()
                 .filter(result -> result.fault() == null)
                 .map(ItemResult::get)
                 .sorted()
                 .toList();
-        return offsets.isEmpty()
-                ? services.wallMillis() - TimeUnit.NANOSECONDS.toMillis(services.now())
-                : offsets.get(offsets.size() / 2);
+        long own = offsetMillis(services.wallMillis());
+        long median = offsets.isEmpty() ? own : offsets.get(offsets.size() / 2);
+        return Math.abs(median - own) > TimeUnit.NANOSECONDS.toMillis(SHORT_NANOS) ? median : own;
+    }
+
+    private long offsetMillis(long wallMillis) {
+        return wallMillis - TimeUnit.NANOSECONDS.toMillis(services.now());
     }
 
     /** Returns the log starts above 0 of the partitions whose leaders respond. */

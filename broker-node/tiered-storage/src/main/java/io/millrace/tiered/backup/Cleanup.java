@@ -6,25 +6,21 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.FaultException;
+import io.millrace.error.Fault;
 import io.millrace.internal.v1.BackupCommand;
-import io.millrace.internal.v1.RestoreRow;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
-import io.millrace.replication.state.PartitionId;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.gc.CollectionRules;
-import io.millrace.tiered.gc.DeadPacks;
 import io.millrace.tiered.gc.GarbageCollector;
 import io.millrace.tiered.gc.PackSurvey;
 import io.millrace.tiered.gc.PackUsage;
 import io.millrace.tiered.repository.Repositories;
-import io.millrace.tiered.repository.StoreFaults;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -42,10 +38,7 @@ record Cleanup(
     /** Younger packs are left to expire. */
     private static final Duration REPACK_AGE = Duration.ofDays(1);
 
-    /** Pruning fails after this many rounds without progress. */
-    private static final int MAX_STALLS = 5;
-
-    private RepositoryOwnership ownership() {
+    RepositoryOwnership ownership() {
         return new RepositoryOwnership(services, term);
     }
 
@@ -74,8 +67,11 @@ record Cleanup(
                 CollectionRules.oldestKept(points, keptLast, now - REPACK_AGE.toMillis(), repository::shardMillis);
         long oldUpTo = Math.max(oldest == null ? 0 : oldest.number(), old == null ? 0 : old.number());
         PackSurvey survey;
+        Optional<Fault> damage;
         try {
-            survey = survey(repository, repository.manifest(points.get(points.size() - 1)), oldUpTo);
+            Manifest newest = repository.manifest(points.get(points.size() - 1));
+            survey = survey(repository, newest, oldUpTo);
+            damage = damage(repository, newest, survey);
             backups.vacate(survey.vacated());
         } catch (ObjectStoreException e) {
             if (e.isLoss()) {
@@ -83,27 +79,39 @@ record Cleanup(
             }
             throw e;
         }
-        if (oldest != null) {
+        if (!survey.lost().isEmpty()) {
+            throw damage.orElseThrow().asException(); // the status already shows what a verification has found
+        }
+        if (oldest != null && damage.isEmpty()) {
             collect(repository, repository.manifest(oldest));
         }
-        requireNoLoss(survey);
     }
 
-    private void requireNoLoss(PackSurvey survey) {
+    /** Returns the known damage of a restore point. Earlier ones are then kept, because they may still have its records. */
+    Optional<Fault> damage(Repository repository, Manifest point, PackSurvey survey) {
         if (!survey.lost().isEmpty()) {
             PackId first = survey.lost().get(0);
-            throw Faults.failed(
+            return Optional.of(Fault.of(
                     ErrorCode.CORRUPT,
                     Repositories.RESOURCE,
                     "Packs of the newest restore point are missing or truncated: "
                             + survey.lost().size() + ", such as "
                             + services.repositories().get(first.repository()).packKey(Repositories.objectId(first))
                             + ". Records that are still local are uploaded again. To list the affected records, run:"
-                            + " millrace backup restore --dry-run");
+                            + " millrace backup restore --dry-run"));
         }
+        Set<PackId> damaged = term.image().backups().damagedPacks();
+        return damaged.isEmpty()
+                        || PackUsage.read(repository, point, term::check).bytes(damaged::contains) == 0
+                ? Optional.empty()
+                : Optional.of(
+                        Fault.of(
+                                ErrorCode.CORRUPT,
+                                Repositories.RESOURCE,
+                                "Earlier restore points are kept, because the newest one has damaged packs. To list the affected records, run: millrace backup verify"));
     }
 
-    private PackSurvey survey(Repository repository, Manifest newest, long oldUpTo) {
+    PackSurvey survey(Repository repository, Manifest newest, long oldUpTo) {
         ClusterImage image = term.image();
         PackSurvey survey = new PackSurvey.Surveyor(
                         repository,
@@ -127,7 +135,7 @@ record Cleanup(
     }
 
     /** Throws unless this broker may still delete in a repository. */
-    private void check(Repository repository) {
+    void check(Repository repository) {
         term.check();
         if (!ownership().writable().equals(repository)) {
             throw Faults.unavailable(Repositories.RESOURCE, "The cluster has changed its repository. Try again.");
@@ -135,14 +143,14 @@ record Cleanup(
     }
 
     /** Makes a restore point the oldest one. That also proves that neither a clone nor a later leader has taken over. */
-    private BackupState keepFrom(Repository repository, long restorePoint) {
+    BackupState keepFrom(Repository repository, long restorePoint) {
         check(repository);
         var unused = ownership().checkedManifests(repository, Long.MAX_VALUE);
         term.metadata().changeBackups(BackupCommand.newBuilder().setKeepFrom(restorePoint));
         return term.image().backups();
     }
 
-    private void collect(Repository repository, Manifest oldest) {
+    void collect(Repository repository, Manifest oldest) {
         term.pause(notice.remainingNanos(oldest.id().number()));
         Runnable check = () -> check(repository);
         Supplier<BackupState> commit = () -> {
@@ -161,117 +169,7 @@ record Cleanup(
         status.locks(repository, ownership().locks());
     }
 
-    private int number(Repository repository) {
+    int number(Repository repository) {
         return term.image().backups().numberOf(UUID.fromString(repository.id()));
-    }
-
-    /**
-     * Takes a restore point whose packs have no erased records, and deletes everything before it that no lock keeps.
-     *
-     * @param backup takes a restore point on the thread of the backups
-     */
-    void prune(Supplier<Manifest> backup) {
-        Repository repository = ownership().writable();
-        Manifest point;
-        try {
-            point = takeCleanPoint(repository, backup);
-        } catch (FaultException e) {
-            if (!StoreFaults.isFull(e)) {
-                throw e;
-            }
-            point = takeAfterFreeing(repository, backup);
-        }
-        long lateWritesEnd = services.now() + services.lateWrites().toNanos();
-        collect(repository, point);
-        term.pause(lateWritesEnd - services.now()); // a write that timed out may still arrive
-        collect(repository, point);
-    }
-
-    private Manifest takeAfterFreeing(Repository repository, Supplier<Manifest> backup) {
-        freeWithoutWriting(repository);
-        try {
-            return takeCleanPoint(repository, backup);
-        } catch (FaultException e) {
-            throw !StoreFaults.isFull(e)
-                    ? e
-                    : Faults.unavailable(
-                            Repositories.RESOURCE,
-                            "The object store is still full after deleting the earlier restore points, and the unlocked packs that had only deleted"
-                                    + " records. Delete or trim more topics and try again, or move to another store. "
-                                    + e.getMessage());
-        }
-    }
-
-    /** Deletes what precedes the newest restore point, and the packs whose records were deleted after it. */
-    private void freeWithoutWriting(Repository repository) {
-        BackupState before = term.image().backups();
-        if (before.restore().getState() == RestoreRow.State.RUNNING) {
-            throw Faults.unavailable(
-                    Repositories.RESOURCE,
-                    "The object store is full, and nothing was pruned because a restore is running. Wait for it, or cancel it.");
-        }
-        List<ManifestId> points = repository.manifests(before.oldestKept()).toList();
-        if (points.isEmpty() && before.oldestKept() > 0) {
-            throw Faults.failed(
-                    ErrorCode.CORRUPT,
-                    Repositories.RESOURCE,
-                    "The object store is full, and nothing was pruned because the manifests are missing. Put them back, or move to another store.");
-        }
-        Manifest newest = points.isEmpty() ? null : repository.manifest(points.get(points.size() - 1));
-        if (newest != null) {
-            if (points.size() > 1) {
-                requireSound(repository, newest, survey(repository, newest, 0));
-            }
-            collect(repository, newest);
-        }
-        Map<PartitionId, Long> logStarts = new BrokerCalls(services, term).logStarts();
-        long bytes = new DeadPacks(
-                        repository,
-                        number(repository),
-                        partition -> term.image().topic(partition.topic()) == null
-                                ? Long.MAX_VALUE
-                                : logStarts.getOrDefault(partition, 0L),
-                        () -> check(repository))
-                .delete(newest, () -> keepFrom(repository, before.oldestKept()));
-        LOG.info("Deleted {} bytes of packs with deleted records, because the object store is full", bytes);
-    }
-
-    /** Throws if a restore point is known to lack records, because an earlier one may still have them. */
-    private void requireSound(Repository repository, Manifest point, PackSurvey survey) {
-        requireNoLoss(survey);
-        Set<PackId> damaged = term.image().backups().damagedPacks();
-        if (!damaged.isEmpty() && PackUsage.read(repository, point, term::check).bytes(damaged::contains) > 0) {
-            throw Faults.failed(
-                    ErrorCode.CORRUPT,
-                    Repositories.RESOURCE,
-                    "Nothing was pruned, because the newest restore point has damaged packs. To list the affected records, run: millrace backup verify");
-        }
-    }
-
-    private Manifest takeCleanPoint(Repository repository, Supplier<Manifest> backup) {
-        int fewest = Integer.MAX_VALUE;
-        for (int stalls = 0; ; ) {
-            backups.forgetSnapshots(); // a full snapshot may have the keys of erased messages
-            Manifest point = backup.get();
-            PackSurvey survey = survey(repository, point, 0);
-            if (survey.erased().isEmpty()) {
-                backups.vacate(survey.vacated());
-                requireSound(repository, point, survey);
-                return point;
-            }
-            stalls = survey.erased().size() < fewest ? 0 : stalls + 1;
-            fewest = Math.min(fewest, survey.erased().size());
-            if (stalls == MAX_STALLS) {
-                throw Faults.unavailable(
-                        Repositories.RESOURCE,
-                        "Nothing was pruned, because the other records of "
-                                + repository.packKey(
-                                        Repositories.objectId(survey.erased().get(0)))
-                                + " cannot be moved. Wait for running reassignments, check the pack with"
-                                + " `millrace verify --deep`, and try again.");
-            }
-            backups.vacate(survey.erased());
-            var unused = backup.get();
-        }
     }
 }

@@ -33,6 +33,10 @@ final class CloneNotice {
         isCreator = true;
     }
 
+    boolean isNeeded() {
+        return !isCreator;
+    }
+
     /** Called by the thread of the backups for each restore point of the term. */
     void written(ManifestId point) {
         if (first == null) {

@@ -109,6 +109,10 @@ record ConsistentSnapshot(
         return new ConsistentSnapshot(metadata, shardMillis, dateMillis, shards, failures, misses);
     }
 
+    boolean isStoreFull() {
+        return shards.values().stream().anyMatch(AwaitBackupResponse.Shard::getStoreFull);
+    }
+
     private static <T> T of(Map<Integer, T> byBroker, int broker) {
         return Objects.requireNonNull(byBroker.get(broker));
     }

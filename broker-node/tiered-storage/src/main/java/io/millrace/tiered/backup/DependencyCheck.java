@@ -9,14 +9,18 @@ import io.millrace.objects.format.Repository;
 import io.millrace.tiered.gc.Dependencies;
 import io.millrace.v1.RepositoryDependency;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the list of the cluster's {@link Dependencies} current, in one term of the metadata's leader. Thread safe. */
 final class DependencyCheck {
     private final BackupServices services;
     private final MetadataTerm term;
-    private volatile List<RepositoryDependency> found = List.of();
+    private volatile Found found = new Found(List.of(), List.of());
     private volatile @Nullable Attempt last;
+
+    /** @param repositories all that the cluster had used at the time */
+    private record Found(List<UUID> repositories, List<RepositoryDependency> dependencies) {}
 
     private record Attempt(int repository, RestoreRow restore, long restorePoint, long nanos, boolean succeeded) {}
 
@@ -26,7 +30,9 @@ final class DependencyCheck {
     }
 
     List<RepositoryDependency> found() {
-        return found;
+        BackupState state = term.image().backups();
+        Found known = found;
+        return known.repositories().equals(state.repositories()) ? known.dependencies() : Dependencies.unchecked(state);
     }
 
     /** Whether the list may have changed by something other than a cleanup. */
@@ -39,7 +45,7 @@ final class DependencyCheck {
                 || attempt.restore().getState() != state.restore().getState()) {
             return true;
         }
-        boolean isCopying = found.stream().anyMatch(one -> one.getRemainingBytes() != 0);
+        boolean isCopying = found().stream().anyMatch(one -> one.getRemainingBytes() != 0);
         return attempt.succeeded()
                 ? isCopying && attempt.restorePoint() != newestPoint
                 : attempt.restorePoint() != newestPoint
@@ -53,7 +59,9 @@ final class DependencyCheck {
         if (state.repositories().size() > (state.current() == 0 ? 0 : 1)) {
             RepositoryOwnership ownership = new RepositoryOwnership(services, term);
             List<Manifest> kept = state.current() == 0 ? List.of() : kept(ownership.current(state), state);
-            found = new Dependencies(ownership.locks(), state, kept, term::check).find(services.wallMillis());
+            found = new Found(
+                    state.repositories(),
+                    new Dependencies(ownership.locks(), state, kept, term::check).find(services.wallMillis()));
         }
         last = new Attempt(state.current(), state.restore(), newestPoint, services.now(), true);
     }

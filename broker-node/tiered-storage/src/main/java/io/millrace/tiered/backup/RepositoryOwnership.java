@@ -15,6 +15,7 @@ import io.millrace.tiered.repository.Repositories;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -78,25 +79,44 @@ record RepositoryOwnership(BackupServices services, MetadataTerm term) {
      * recent ones.
      */
     List<ManifestId> checkedManifests(Repository repository, long fromNumber) {
-        BackupState before = term.image().backups();
         List<ManifestId> points = repository
-                .manifests(Math.min(fromNumber, before.firstKnownNumber()))
+                .manifests(Math.min(fromNumber, term.image().backups().firstKnownNumber()))
                 .toList();
-        for (ManifestId point : points) {
-            if (term.image().backups().isForeign(new BackupState.Begun(point.number(), point.token()))) {
-                // The metadata decides again, since this broker's copy may lack the backups of a later leader.
-                term.metadata()
-                        .changeBackups(BackupCommand.newBuilder()
-                                .setFence(BackupCommand.Fence.newBuilder()
-                                        .setRepository(before.numberOf(UUID.fromString(repository.id())))
-                                        .setManifest(BackupRow.Begun.newBuilder()
-                                                .setNumber(point.number())
-                                                .setToken(point.token()))));
-                lockIfFenced();
-                var unused = writable();
-            }
-        }
+        points.forEach(point -> check(repository, new BackupState.Begun(point.number(), point.token())));
         return points;
+    }
+
+    /**
+     * Fences the cluster, and throws, if another one has written a manifest or a notice from a number on.
+     *
+     * @param isForeign judges those whose tokens the metadata has forgotten, because many backups have failed since
+     */
+    void checkWriters(long fromNumber, Predicate<ManifestId> isForeign) {
+        BackupState state = term.image().backups();
+        Repository repository = current(state);
+        repository
+                .manifestsAndNotices(Math.min(fromNumber, state.firstKnownNumber()))
+                .forEach(found -> {
+                    long judgedAs =
+                            isForeign.test(found) ? term.image().backups().lastNumber() : found.number();
+                    check(repository, new BackupState.Begun(judgedAs, found.token()));
+                });
+    }
+
+    private void check(Repository repository, BackupState.Begun found) {
+        BackupState state = term.image().backups();
+        if (state.isForeign(found)) {
+            // The metadata decides again, since this broker's copy may lack the backups of a later leader.
+            term.metadata()
+                    .changeBackups(BackupCommand.newBuilder()
+                            .setFence(BackupCommand.Fence.newBuilder()
+                                    .setRepository(state.numberOf(UUID.fromString(repository.id())))
+                                    .setManifest(BackupRow.Begun.newBuilder()
+                                            .setNumber(found.number())
+                                            .setToken(found.token()))));
+            lockIfFenced();
+            var unused = writable();
+        }
     }
 
     /** Writes the lock of a fenced cluster, unless it exists. */

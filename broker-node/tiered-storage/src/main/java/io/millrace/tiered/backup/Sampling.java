@@ -27,6 +27,7 @@ final class Sampling {
 
     private long attemptedNanos;
     private boolean hasFailed;
+    private BackupRow.Verification afterAttempt = BackupRow.Verification.getDefaultInstance();
 
     /** The pause after damage or a failure. It doubles while they last. */
     private Duration retry;
@@ -51,6 +52,9 @@ final class Sampling {
             attemptedNanos = services.now();
             possibleSinceNanos = attemptedNanos;
         }
+        if (hasFailed && !last().equals(afterAttempt)) {
+            return true; // an operator's verification shows that the store works again
+        }
         Duration interval = services.verifyInterval();
         // The last verification is in the future if the clock was set back.
         boolean isOld = Math.abs(services.wallMillis() - last().getTimeMillis()) >= interval.toMillis();
@@ -59,16 +63,18 @@ final class Sampling {
                         >= Comparators.min(retry, interval).toNanos();
     }
 
-    void run() {
+    /** @param written the number of the newest restore point */
+    void run(long written) {
         boolean wasSound = !hasFailed && last().getDamage().isEmpty();
         retry = Comparators.min(
                 services.verifyInterval(),
                 wasSound ? services.interval().multipliedBy(BACKUPS_PER_REPAIR) : retry.multipliedBy(2));
         hasFailed = true;
         try {
-            verifications.sample(services.random(), (bytes, total) -> term.check());
+            verifications.sample(written, services.random(), (bytes, total) -> term.check());
             hasFailed = false;
         } finally {
+            afterAttempt = last();
             attemptedNanos = services.now();
         }
     }

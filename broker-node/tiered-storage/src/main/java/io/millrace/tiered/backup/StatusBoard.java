@@ -154,7 +154,7 @@ final class StatusBoard {
     synchronized BackupStatus.Builder status(long nowMillis) {
         BackupStatus.Builder status = known.clone()
                 .setNowMillis(clock.millis())
-                .setNewestAgeMillis(known.hasNewest() ? Math.max(0, nowMillis - newestShardMillis) : 0)
+                .setNewestAgeMillis(known.hasNewest() ? Math.max(1, nowMillis - newestShardMillis) : 0)
                 .setLagMillis(Math.max(0, nowMillis - currentAtMillis));
         failures.entrySet().stream()
                 .findFirst()

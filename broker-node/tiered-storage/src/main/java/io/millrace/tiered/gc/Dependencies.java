@@ -6,9 +6,10 @@ import io.millrace.internal.v1.RestoreRow;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.Repository;
 import io.millrace.v1.RepositoryDependency;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Finds the other repositories that a cluster still needs, and writes the locks that they lack. A lock is missing if the
@@ -20,31 +21,45 @@ import java.util.UUID;
 public record Dependencies(OwnLocks locks, BackupState state, List<Manifest> kept, Runnable check) {
     private static final long UNKNOWN_BYTES = -1;
 
-    public List<RepositoryDependency> find(long nowMillis) {
-        List<RepositoryDependency> found = new ArrayList<>();
-        for (UUID id : state.repositories()) {
-            Repository repository = locks.repositories().get(id);
-            if (state.numberOf(id) == state.current() || !repository.exists()) {
-                continue;
-            }
-            boolean isLocked = locks.holds(repository);
-            if (isLocked || isNeeded(id)) {
-                found.add(RepositoryDependency.newBuilder()
-                        .setRepository(repository.id())
-                        .setRemainingBytes(remainingBytes(id))
-                        .setLocked(isLocked || lock(repository, nowMillis))
-                        .build());
-            }
-        }
-        return found;
+    /** Returns all other repositories that the cluster has used. Until a check has succeeded, it may need any of them. */
+    public static List<RepositoryDependency> unchecked(BackupState state) {
+        return others(state).map(id -> dependency(id, UNKNOWN_BYTES, true)).toList();
     }
 
-    private boolean isNeeded(UUID id) {
+    public List<RepositoryDependency> find(long nowMillis) {
+        return others(state).flatMap(id -> find(id, nowMillis).stream()).toList();
+    }
+
+    private static Stream<UUID> others(BackupState state) {
+        return state.repositories().stream().filter(id -> state.numberOf(id) != state.current());
+    }
+
+    private static RepositoryDependency dependency(UUID id, long remainingBytes, boolean isLocked) {
+        return RepositoryDependency.newBuilder()
+                .setRepository(id.toString())
+                .setRemainingBytes(remainingBytes)
+                .setLocked(isLocked)
+                .build();
+    }
+
+    private Optional<RepositoryDependency> find(UUID id, long nowMillis) {
+        Repository repository = locks.repositories().get(id);
         RestoreRow restore = state.restore();
-        return kept.stream().anyMatch(point -> point.repositories().containsValue(id.toString()))
-                || (restore.getState() == RestoreRow.State.DONE
-                        && !followsRestore()
-                        && restore.getRepository().equals(IdBytes.of(id)));
+        // After a restore, the restore points between the oldest and the newest can use a repository that neither does.
+        boolean isSettled =
+                !kept.isEmpty() && state.followsRestore(kept.get(0).id().number());
+        boolean isSource = !isSettled && restore.getRepository().equals(IdBytes.of(id));
+        boolean isRestored = isSource && restore.getState() == RestoreRow.State.DONE;
+        long restorePoint = isRestored ? restore.getBackup() : 0;
+        if (isRestored
+                || kept.stream().anyMatch(point -> point.repositories().containsValue(id.toString()))
+                || (kept.isEmpty() && !isSource && repository.exists())) {
+            return Optional.of(dependency(
+                    id, remainingBytes(id), repository.exists() && lock(repository, restorePoint, nowMillis)));
+        }
+        return !isSettled && repository.exists() && locks.holds(repository, 0)
+                ? Optional.of(dependency(id, remainingBytes(id), true))
+                : Optional.empty();
     }
 
     /** Whether the newest restore point shows what the cluster uses. */
@@ -65,9 +80,13 @@ public record Dependencies(OwnLocks locks, BackupState state, List<Manifest> kep
                 : 0;
     }
 
-    private boolean lock(Repository repository, long nowMillis) {
+    /** Returns whether the cluster has a lock that covers a restore point, after writing one if necessary. */
+    private boolean lock(Repository repository, long restorePoint, long nowMillis) {
+        if (locks.holds(repository, restorePoint)) {
+            return true;
+        }
         long newestPack =
-                repository.packs().mapToLong(pack -> pack.id().number()).max().orElse(0);
+                repository.packs().mapToLong(pack -> pack.id().number()).reduce(restorePoint, Math::max);
         return locks.lockRestored(repository, newestPack, state.restore(), nowMillis);
     }
 }

@@ -61,9 +61,11 @@ public record OwnLocks(Repositories repositories, String clusterId) {
         }
     }
 
-    /** Whether this cluster has a lock in a repository. */
-    boolean holds(Repository repository) {
-        return repository.locks().stream().anyMatch(lock -> lock.clusterId().equals(clusterId));
+    /** Whether this cluster has a lock in a repository that covers a number. */
+    boolean holds(Repository repository, long number) {
+        return repository.locks().stream()
+                .anyMatch(
+                        lock -> lock.clusterId().equals(clusterId) && lock.id().number() >= number);
     }
 
     /**
@@ -146,7 +148,18 @@ public record OwnLocks(Repositories repositories, String clusterId) {
                         .filter(lock -> lock.clusterId().equals(clusterId) && isUnused.test(lock))
                         .toList();
         if (!unused.isEmpty() && confirm.getAsBoolean()) {
-            unused.forEach(lock -> repository.delete(repository.lockKey(lock.id())));
+            unused.forEach(lock -> unlock(repository, lock));
+        }
+    }
+
+    /** Another repository may have become read-only. Its owner then sees an old lock. */
+    private void unlock(Repository repository, Lock lock) {
+        try {
+            repository.delete(repository.lockKey(lock.id()));
+        } catch (ObjectStoreException e) {
+            if (e.kind() != Kind.DENIED || repositories.isCurrent(repository)) {
+                throw e;
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package io.millrace.tiered.repository;
 
 import com.google.common.base.Throwables;
+import io.millrace.common.Faults;
 import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -39,6 +40,15 @@ public final class StoreFaults {
         }
         LOG.error("Unexpected failure in a backup", cause);
         return Fault.of(ErrorCode.INTERNAL, Repositories.RESOURCE, "Unexpected failure: " + cause);
+    }
+
+    /** Returns the fault of work that has failed on another broker because the store {@linkplain #isFull is full}. */
+    public static FaultException full(String message) {
+        return Faults.failed(
+                ErrorCode.SHARD_UNAVAILABLE,
+                Repositories.RESOURCE,
+                message,
+                new ObjectStoreException(ObjectStoreException.Kind.FULL, message));
     }
 
     /** Whether the store has refused a write because it is full. */

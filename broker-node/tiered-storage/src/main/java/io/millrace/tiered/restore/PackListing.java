@@ -3,6 +3,7 @@ package io.millrace.tiered.restore;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.replication.state.snapshot.BlockEntries;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.gc.PackUsage;
@@ -47,8 +48,16 @@ final class PackListing {
         if (size == PackState.NO_SIZE) {
             return false;
         }
-        PackDamage.find(point.repository(pack.repository()), Repositories.objectId(pack), size, blocks)
-                .ifPresent(found -> damage.put(pack, found));
+        Repository repository = point.repository(pack.repository());
+        ObjectId id = Repositories.objectId(pack);
+        try {
+            PackDamage.find(repository, id, size, blocks).ifPresent(found -> damage.put(pack, found));
+        } catch (ObjectStoreException e) {
+            if (e.kind() != ObjectStoreException.Kind.DENIED || !archived.contains(id)) {
+                throw e;
+            }
+            damage.put(pack, new PackDamage("object " + repository.packKey(id) + " is archived", position -> true));
+        }
         return !damage.containsKey(pack);
     }
 

@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.BackupRow;
 import io.millrace.internal.v1.RestoreRow;
@@ -63,28 +64,30 @@ public final class Verifications {
      *
      * @param repository empty: the cluster's own, or else the only one that has restore points
      * @param at null: the newest restore point
+     * @param written the number of the cluster's newest restore point according to its status; 0: it has none
      */
-    public RestorePlan verify(String repository, @Nullable Instant at, Listener listener) {
+    public RestorePlan verify(String repository, @Nullable Instant at, long written, Listener listener) {
         return running.run(() -> {
             RestoreRequest request = new RestoreRequest(repository, at, null, false, false);
             RestorePoints points = new RestorePoints(repositories);
-            if (!points.meansOwn(request)) {
+            boolean hasOwn = metadata.image().backups().lastNumber() > 0;
+            if (repository.isEmpty() ? !hasOwn : !points.meansOwn(request)) {
                 RestorePoint point = points.choose(request);
                 List<String> warnings =
                         at == null ? points.unfinishedAfter(point).stream().toList() : List.of();
                 return read(point, warnings, PackUsage::packs, listener).plan();
             }
             return at == null
-                    ? verifyNewest(PackUsage::packs, listener)
+                    ? verifyNewest(written, PackUsage::packs, listener)
                     : read(RestorePoints.require(repositories.current(), at), List.of(), PackUsage::packs, listener)
                             .plan();
         });
     }
 
     /** Verifies the cluster's newest restore point, with a bounded sample of its packs and of those that were damaged. */
-    public void sample(RandomGenerator random, Listener listener) {
-        var unused = running.run(() ->
-                verifyNewest(usage -> sample(usage, metadata.image().backups().damagedPacks(), random), listener));
+    public void sample(long written, RandomGenerator random, Listener listener) {
+        var unused = running.run(() -> verifyNewest(
+                written, usage -> sample(usage, metadata.image().backups().damagedPacks(), random), listener));
     }
 
     /** Includes the oldest pack, which a lifecycle rule would affect first, and the newest, which shows corrupted uploads. */
@@ -163,12 +166,21 @@ public final class Verifications {
         }
     }
 
-    private RestorePlan verifyNewest(Function<PackUsage, Set<PackId>> choice, Listener listener) {
+    private RestorePlan verifyNewest(long written, Function<PackUsage, Set<PackId>> choice, Listener listener) {
         BackupState before = metadata.image().backups();
         Repository repository = repositories.get(before.current());
-        ManifestId newest = RestorePoints.requireId(repository, null);
         BackupCommand.Verified.Builder verified =
                 BackupCommand.Verified.newBuilder().setRepository(before.current());
+        if (written > 0 && repository.manifests(written).findAny().isEmpty()) {
+            verified.getVerificationBuilder().setRestorePoint(written).setDamage("its manifest is missing");
+            store(verified);
+            throw Faults.failed(
+                    ErrorCode.CORRUPT,
+                    Repositories.RESOURCE,
+                    "The manifest of restore point " + written
+                            + " is missing. To replace it, run: millrace backup create");
+        }
+        ManifestId newest = RestorePoints.requireId(repository, null);
         BackupRow.Verification.Builder row = verified.getVerificationBuilder().setRestorePoint(newest.number());
         Result result;
         try {

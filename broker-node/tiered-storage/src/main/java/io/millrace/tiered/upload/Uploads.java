@@ -197,22 +197,21 @@ public final class Uploads implements AutoCloseable {
             Run run, ShardUploader uploader, ShardSnapshot snapshot) {
         return CompletableFuture.completedFuture(snapshot)
                 .thenApplyAsync(taken -> uploader.upload(run, taken), threads)
-                .thenApplyAsync(
-                        uploaded -> uploaded.report().toBuilder()
-                                .setVacated(rewrite(run, uploader.shard(), snapshot, uploaded))
-                                .build(),
-                        threads)
+                .thenApplyAsync(uploaded -> rewrite(run, uploader.shard(), snapshot, uploaded), threads)
                 .whenComplete((report, failure) -> snapshot.close());
     }
 
     /** A failure here does not affect the restore point. */
-    private static boolean rewrite(Run run, Shard shard, ShardSnapshot snapshot, ShardUploader.Uploaded uploaded) {
+    private static AwaitBackupResponse.Shard rewrite(
+            Run run, Shard shard, ShardSnapshot snapshot, ShardUploader.Uploaded uploaded) {
+        AwaitBackupResponse.Shard.Builder report = uploaded.report().toBuilder();
         try {
-            return new BlockRewrites(run, shard, snapshot).rewrite(uploaded.extended());
+            report.setVacated(new BlockRewrites(run, shard, snapshot).rewrite(uploaded.extended()));
         } catch (FaultException | ObjectStoreException e) {
             LOG.warn("Failed to merge or repack blocks of shard {}; will retry: {}", shard.id(), e.getMessage());
-            return false;
+            report.setStoreFull(StoreFaults.isFull(e));
         }
+        return report.build();
     }
 
     private AwaitBackupResponse await(AwaitBackupRequest request) {

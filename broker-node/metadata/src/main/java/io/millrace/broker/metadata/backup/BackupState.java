@@ -148,7 +148,16 @@ public record BackupState(
             throw refused("The cluster has changed its repository meanwhile.");
         }
         List<UUID> all = append(repositories, id);
-        return new BackupState(urls, all, all.size(), begun, oldestKept, false, erasures, restore, NONE.verification);
+        return new BackupState(
+                urls,
+                all,
+                all.size(),
+                begun,
+                oldestKept,
+                false,
+                erasures,
+                restore,
+                verification.getDamagedPacksCount() > 0 ? verification : NONE.verification);
     }
 
     public BackupState begin(Begun backup) {

@@ -115,7 +115,7 @@ function dependencyNotice({ repository, remainingBytes, locked }) {
   const remaining = Number(remainingBytes) < 0 ? 'Its records are' : `${bytes(remainingBytes)} are`;
   const need = Number(remainingBytes) === 0 ? 'Earlier restore points need it.' : `${remaining} not copied yet.`;
   const text = `Do not delete repository ${repository}. ${need}`;
-  return locked ? notice(text) : notice(`${text} It is not locked, because it is read-only or full.`, 'warn');
+  return locked ? notice(text) : notice(`${text} It is not locked, because it is read-only, full or missing.`, 'warn');
 }
 
 /** @type {Page} */
@@ -147,7 +147,7 @@ export function backupPage(_, signal) {
             figures([
               ['Restorable from', time(status.oldest?.timeMillis)],
               ['Restorable to', time(status.newest?.timeMillis)],
-              ['Newest restore point', status.newest ? `${duration(status.newestAgeMillis)} ago` : 'none'],
+              ['Newest restore point', Number(status.newestAgeMillis) ? `${duration(status.newestAgeMillis)} ago` : '–'],
               ['Verified', status.verification ? `${duration(status.verification.ageMillis)} ago` : 'not yet'],
               ['Lag', duration(status.lagMillis)],
               ['To upload', bytes(status.backlogBytes)],
