@@ -1,5 +1,6 @@
 package io.millrace.objects.store;
 
+import io.millrace.time.Time;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * chunk by chunk and has no reference to it, so an abandoned request keeps only one chunk in memory.
  */
 final class FileRequest {
+    /** A file system works in real time, also while a test advances the broker's clock. */
+    private static final Time TIME = Time.system();
+
     /** It is null once the request is abandoned. */
     private @Nullable ByteBuffer content;
 
@@ -26,12 +30,12 @@ final class FileRequest {
     /** Reports progress. Throws {@link CancellationException} if the request is abandoned. */
     synchronized void nextStep() {
         var unused = content();
-        stepStartNanos = System.nanoTime();
+        stepStartNanos = TIME.nanos();
     }
 
     /** Returns the time since the last progress. */
     synchronized long stepNanos() {
-        return System.nanoTime() - stepStartNanos;
+        return TIME.nanos() - stepStartNanos;
     }
 
     synchronized int remaining() {

@@ -68,11 +68,7 @@ record Pruning(BackupServices services, MetadataTerm term, BackupSequence backup
     /** Deletes what precedes the newest restore point, and the packs whose records were deleted after it. */
     private void freeWithoutWriting(Repository repository) {
         BackupState before = term.image().backups();
-        if (before.restore().getState() == RestoreRow.State.RUNNING) {
-            throw Faults.unavailable(
-                    Repositories.RESOURCE,
-                    "The object store is full, and nothing was pruned because a restore is running. Wait for it, or cancel it.");
-        }
+        requireNoRestoreSince(before);
         List<ManifestId> points = repository.manifests(before.oldestKept()).toList();
         if (points.isEmpty() && before.oldestKept() > 0) {
             throw Faults.failed(
@@ -95,9 +91,23 @@ record Pruning(BackupServices services, MetadataTerm term, BackupSequence backup
                         partition -> term.image().topic(partition.topic()) == null
                                 ? Long.MAX_VALUE
                                 : logStarts.getOrDefault(partition, 0L),
-                        () -> cleanup.check(repository))
+                        () -> {
+                            cleanup.check(repository);
+                            requireNoRestoreSince(before);
+                        })
                 .delete(newest, () -> cleanup.keepFrom(repository, before.oldestKept()));
         LOG.info("Deleted {} bytes of packs with deleted records, because the object store is full", bytes);
+    }
+
+    /** A restore may need the packs of deleted records. */
+    private void requireNoRestoreSince(BackupState before) {
+        RestoreRow restore = term.image().backups().restore();
+        if (restore.getState() == RestoreRow.State.RUNNING
+                || !restore.getId().equals(before.restore().getId())) {
+            throw Faults.unavailable(
+                    Repositories.RESOURCE,
+                    "The object store is full, and cannot be freed during a restore. Wait for that, or cancel it.");
+        }
     }
 
     /** Gives a clone time to lock its objects. If the store refuses even a notice, it would also refuse that lock. */
