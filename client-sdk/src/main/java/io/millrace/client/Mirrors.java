@@ -236,6 +236,7 @@ public final class Mirrors {
         List<Difference> differences = new ArrayList<>();
         for (MirrorTopic.Partition partition : mirror.partitions()) {
             VerifyMirrorRequest.Builder request = VerifyMirrorRequest.newBuilder()
+                    .setAllowNoProgress(true)
                     .setLink(link)
                     .setTopic(topic)
                     .setPartition(partition.partition());

@@ -300,4 +300,12 @@ class MirrorCopyTest {
                         () -> mirrors().create(NewLink.of("ancient", "proxied").topics("ancient")))
                 .hasMessageContaining("is too old");
     }
+
+    @Test
+    void theVersionsOfKafka23AreTooOld() {
+        proxy.offer(Map.of(ApiKeys.API_VERSIONS, 2, ApiKeys.METADATA, 8, ApiKeys.FETCH, 11, ApiKeys.OFFSET_FETCH, 5));
+
+        assertThatThrownBy(() -> mirrors().create(NewLink.of("stale", "proxied").topics("stale")))
+                .hasMessageContaining("needs Kafka 2.4");
+    }
 }

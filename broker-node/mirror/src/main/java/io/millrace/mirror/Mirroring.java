@@ -188,7 +188,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
             long deadlineNanos = services.nanos().getAsLong() + SOURCE_ELECTION.toNanos();
             while (true) {
                 try {
-                    return MirrorVerifier.step(place, source, request.getFromOffset(), services.nanos());
+                    return MirrorVerifier.step(place, source, request, services.nanos());
                 } catch (FaultException e) {
                     long leftNanos = deadlineNanos - services.nanos().getAsLong();
                     if (e.fault().code() != ErrorCode.SOURCE_UNAVAILABLE || leftNanos <= 0) {

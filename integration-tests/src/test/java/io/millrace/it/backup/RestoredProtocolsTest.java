@@ -164,7 +164,7 @@ class RestoredProtocolsTest {
                 Connection amqp = amqp(broker)) {
             Channel channel = amqp.createChannel();
             channel.exchangeDeclare("events", "direct", true);
-            channel.queueDeclare("mail", true, false, false, Map.of());
+            channel.queueDeclare("mail", true, false, false, Map.of("x-dead-letter-exchange", "amq.fanout"));
             channel.queueBind("mail", "events", "key");
             for (String body : List.of("intact-body", "second", "third")) {
                 publish(channel, body);
@@ -196,7 +196,12 @@ class RestoredProtocolsTest {
 
             client.queues().redrive("mail", Redrive.ALL);
 
-            assertThat(get(channel, "mail")).isEqualTo("intact-body");
+            GetResponse repaired = EVENTUALLY.until(() -> channel.basicGet("mail", false), Objects::nonNull);
+            assertThat(new String(repaired.getBody(), UTF_8)).isEqualTo("intact-body");
+            channel.basicReject(repaired.getEnvelope().getDeliveryTag(), false);
+            EVENTUALLY.until(
+                    () -> client.queues().describe("mail").partitions().get(0),
+                    mail -> mail.pending() == 0 && mail.dead() == 0);
         }
     }
 

@@ -148,13 +148,13 @@ public final class Compactions implements AutoCloseable {
         }
     }
 
-    /** A reassignment is cancelled if records change that it has copied. */
     /** An operator who has enabled compaction by mistake can stop it within a partition. */
     private boolean mayContinue(PartitionId id) {
         Topic topic = image.get().topic(id.topic());
         return topic != null && compacts(topic) && !isMoving(id);
     }
 
+    /** A reassignment is cancelled if records change that it has copied. */
     private boolean isMoving(PartitionId id) {
         return image.get().layout().isReassigning(id);
     }

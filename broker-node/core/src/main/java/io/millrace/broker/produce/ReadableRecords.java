@@ -26,13 +26,18 @@ public final class ReadableRecords {
      * @throws InvalidBatchException INVALID_BATCH or BATCH_EXPANDS_TOO_FAR
      */
     public static Timestamps verify(ByteBuffer batch, BatchHeader header, DecodeLimits limits) {
-        if (header.compression() == Compression.SNAPPY
-                && BatchReader.memoryBytes(batch, batch.position(), limits) > SNAPPY_READER_BYTES) {
+        if (exceedsHeap(batch, header, limits)) {
             throw new InvalidBatchException(
                     ErrorCode.BATCH_EXPANDS_TOO_FAR,
                     "Decompressing a snappy block needs more than " + SNAPPY_READER_BYTES
                             + " bytes (one eighth of the broker's heap)");
         }
         return BatchValidator.verifyRecords(batch, header, limits);
+    }
+
+    /** Whether readers of the batch need a larger heap than this broker has. */
+    public static boolean exceedsHeap(ByteBuffer batch, BatchHeader header, DecodeLimits limits) {
+        return header.compression() == Compression.SNAPPY
+                && BatchReader.memoryBytes(batch, batch.position(), limits) > SNAPPY_READER_BYTES;
     }
 }

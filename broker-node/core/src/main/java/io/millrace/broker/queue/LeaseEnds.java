@@ -55,7 +55,7 @@ record LeaseEnds(
             Lease lease = known.leases().get(one.offset());
             if (isAccepted.test(one)) {
                 places.add(results.size());
-                settlements.add(Settlements.wanted(one, lease, queue.settings()));
+                settlements.add(Settlements.wanted(one, lease, known::reason, queue.settings()));
             }
             results.add(notReady);
         }

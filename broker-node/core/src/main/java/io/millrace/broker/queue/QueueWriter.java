@@ -191,7 +191,10 @@ final class QueueWriter {
 
     private void flush() {
         while (!drafts.isEmpty() && (log.isClosed() || mayWrite(drafts.element()))) {
-            WriteDraft draft = drafts.remove();
+            WriteDraft part = log.isClosed() || queue.writesRuns()
+                    ? null
+                    : drafts.element().splitHoles();
+            WriteDraft draft = part == null ? drafts.remove() : part;
             isLastAlone = draft.alone != null;
             pipeline.write(commands(draft));
             draft.afterwards.forEach(pipeline::afterwards);

@@ -14,25 +14,33 @@ import io.millrace.replication.state.queue.QueueResult.Outcome;
 import io.millrace.replication.state.queue.QueueResult.Verdict;
 import io.millrace.replication.state.queue.RecordFacts;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the settlement that is written when a lease ends, by request of the worker or by expiry. Stateless. */
 final class Settlements {
     private Settlements() {}
 
-    /** @param lease null: it has ended already, or is not known here */
-    static Settlement wanted(Settling wanted, @Nullable Lease lease, QueueEntry.Settings settings) {
+    /**
+     * @param lease null: it has ended already, or is not known here
+     * @param lastReasons by offset
+     */
+    static Settlement wanted(
+            Settling wanted, @Nullable Lease lease, LongFunction<String> lastReasons, QueueEntry.Settings settings) {
         if (wanted.kind() == Kind.ACK) { // no fields of an acked message are kept
             return new Settlement(Kind.ACK, wanted.offset(), wanted.to(), wanted.attempt(), 0, "", RecordFacts.NONE);
         }
         int failures = lease == null ? 1 : lease.job().failures() + 1;
+        // An empty reason keeps the last one, but a message that a worker returns is no longer unreadable.
+        boolean isRepaired = wanted.kind() != Kind.EXTEND
+                && lastReasons.apply(wanted.offset()).equals(QueueRecord.UNREADABLE);
         long usualDelay = wanted.kind() == Kind.RETRY ? settings.retryDelayMillis(failures) : 0;
         return of(
                 wanted.kind(),
                 wanted.offset(),
                 wanted.attempt(),
                 wanted.delayMillis() >= 0 ? wanted.delayMillis() : usualDelay,
-                wanted.reason(),
+                isRepaired && wanted.reason().isEmpty() ? "No reason given." : wanted.reason(),
                 lease == null ? RecordFacts.NONE : lease.job().facts());
     }
 

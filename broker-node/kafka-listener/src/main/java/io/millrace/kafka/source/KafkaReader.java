@@ -86,6 +86,7 @@ final class KafkaReader implements SourceReader {
         return client.send(node, request, TIMEOUT)
                 .thenApply(response -> {
                     client.requireVersion(node, ApiKeys.FETCH, SourceRequests.OLDEST_FETCH);
+                    client.requireVersion(node, ApiKeys.OFFSET_FETCH, SourceRequests.OLDEST_OFFSET_FETCH);
                     return cluster((MetadataResponseData) response.data());
                 })
                 .exceptionallyCompose(failure -> {

@@ -36,6 +36,9 @@ final class SourceRequests {
     /** The first version with leader epochs, and the newest one of Redpanda 23. */
     private static final short OLDEST_METADATA = 7;
 
+    /** Redpanda and Kafka 2.4 have it. It excludes Kafka 2.3, whose metadata may have outdated epochs (KAFKA-9212). */
+    static final short OLDEST_OFFSET_FETCH = 6;
+
     static final short OLDEST_FETCH = 11;
     private static final short FIRST_METADATA_WITH_TAGS = 9;
     private static final short FIRST_FETCH_WITH_TAGS = 12;

@@ -7,6 +7,7 @@ import io.millrace.mirror.source.SourceReader.Fetched;
 import io.millrace.record.BatchFilter;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchValidator;
+import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.extent.Decompression;
 import java.nio.ByteBuffer;
@@ -56,6 +57,12 @@ record CommittedBatches(
         List<Batch> valid = new ArrayList<>(batches.size());
         for (Batch batch : batches) {
             try {
+                if (ReadableRecords.exceedsHeap(batch.bytes(), batch.header(), DecodeLimits.DEFAULT)) {
+                    String reason = "Decompressing the source's batch at offset "
+                            + batch.header().baseOffset()
+                            + " needs more than one eighth of the heap. Restart the brokers here with a larger heap.";
+                    return new CommittedBatches(valid, hasHoles, new Defect(reason, false));
+                }
                 valid.add(validated(batch));
             } catch (InvalidBatchException e) {
                 BatchHeader header = batch.header();

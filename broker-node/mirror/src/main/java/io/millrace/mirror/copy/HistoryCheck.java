@@ -67,6 +67,13 @@ final class HistoryCheck {
         return null;
     }
 
+    /** Skips the last batch. False: the oldest ones are being compared already. */
+    boolean turnToOldest() {
+        boolean wasNewest = newest != null;
+        newest = null;
+        return wasNewest;
+    }
+
     /** Returns the offset to fetch. */
     long offset() {
         return newest == null ? first : newest.lastOffset();
@@ -115,8 +122,8 @@ final class HistoryCheck {
                     && there.producerId() != ours.header().producerId();
             return hasOtherProducer || !common.differences().isEmpty() ? Result.DIFFERENT : Result.PASSED;
         } catch (InvalidBatchException e) {
-            // An earlier release may have copied a batch that cannot be decoded.
-            return there.crc() == ours.header().crc() ? Result.PASSED : Result.DIFFERENT;
+            // An earlier release may have copied a batch that cannot be decoded, and the source may have compacted it.
+            return there.crc() == ours.header().crc() ? Result.PASSED : Result.UNDECIDED;
         }
     }
 }

@@ -20,9 +20,11 @@ final class HistoryTrust {
     private long lastNanos;
     private long nextIdleCheckNanos;
     private boolean wasSilent;
+    private boolean hasPassed;
 
     /** Forgets all checks, as after an error. */
     void reset(long nowNanos) {
+        hasPassed = false;
         trusted = NONE;
         lastConnection = NONE;
         lastNanos = nowNanos;
@@ -36,6 +38,7 @@ final class HistoryTrust {
      */
     boolean needsCheck(long connection, boolean changesLog, long nowNanos) {
         boolean isNew = connection != lastConnection;
+        hasPassed &= !isNew;
         wasSilent |= nowNanos - lastNanos > SILENCE_NANOS;
         lastConnection = connection;
         lastNanos = nowNanos;
@@ -54,7 +57,18 @@ final class HistoryTrust {
 
     /** Notes that the last response has passed its check. */
     void passed() {
+        hasPassed = true;
         trusted = lastConnection == Fetched.BY_NAME ? NONE : lastConnection;
         wasSilent = false;
+    }
+
+    /** Whether a check has passed since the last error or change of the connection. */
+    boolean hasPassed() {
+        return hasPassed;
+    }
+
+    /** Whether the last response was fetched by the topic's ID. */
+    boolean isById() {
+        return lastConnection != NONE && lastConnection != Fetched.BY_NAME;
     }
 }

@@ -13,6 +13,7 @@ import io.millrace.mirror.source.SourceReader.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -216,6 +217,8 @@ final class LinkCopy implements AutoCloseable {
         if (parts.isEmpty()) {
             return;
         }
+        // Checks come first, because batches that are held already wait for them.
+        parts.sort(Comparator.comparing(part -> part.request().kind() != Need.HISTORY));
         int maxBytes = throttle.readBytes(shareBytes);
         List<FetchQuery> queries = parts.stream()
                 .map(part -> new FetchQuery(
@@ -268,7 +271,7 @@ final class LinkCopy implements AutoCloseable {
         if (reply instanceof Reply.Value<T> found) {
             onValue.accept(part, found.value());
         } else if (reply instanceof Reply.Refused<T> refused) {
-            part.copy().onRefused(part.request(), refused.reason());
+            part.copy().onPartitionError(part.request(), refused.reason());
         } else if (reply instanceof Reply.OutOfRange<T>) {
             part.copy().onOutOfRange(part.request());
         } else {

@@ -13,6 +13,7 @@ import io.millrace.replication.read.MirrorStatus;
 import io.millrace.replication.shard.StoredBatches.Stored;
 import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.transaction.AbortedRanges;
+import io.millrace.v1.VerifyMirrorRequest;
 import io.millrace.v1.VerifyMirrorResponse;
 import java.nio.ByteBuffer;
 import java.util.Collections;
@@ -32,10 +33,11 @@ public final class MirrorVerifier {
 
     /**
      * Compares for a few seconds, on the partition's leader. The copy ends at the log end, or at the promotion offset.
-     * Offsets below either log start are skipped. A step that the source throttles may end where it began.
-     * Faults: those of the source, and of a read.
+     * Offsets below either log start are skipped. A step that the source throttles may end where it began, if the
+     * request allows that. Faults: those of the source, and of a read.
      */
-    public static VerifyMirrorResponse step(Place place, MirrorSource source, long from, LongSupplier nanos) {
+    public static VerifyMirrorResponse step(
+            Place place, MirrorSource source, VerifyMirrorRequest request, LongSupplier nanos) {
         MirrorStatus status = place.shard().mirrors().status(place.id());
         long end = status.mode() != WriteMode.MIRROR && status.promotionOffset() >= 0
                 ? status.promotionOffset()
@@ -44,7 +46,7 @@ public final class MirrorVerifier {
                 CleanupConfig.effective(place.topic().config()).compacts());
         PartitionOrigin origin = PartitionOrigin.of(
                 Objects.requireNonNull(place.topic().mirror()), place.id().number());
-        long first = Math.max(from, place.status().logStart());
+        long first = Math.max(request.getFromOffset(), place.status().logStart());
         long next = first;
         boolean isThrottled = false;
         try (SourceReader reader = source.reader()) {
@@ -76,6 +78,9 @@ public final class MirrorVerifier {
         }
         if (next == first && next < end && !isThrottled) {
             throw origin.unavailable("The source returned no records at offset " + next + ". Try again.");
+        }
+        if (next == first && isThrottled && !request.getAllowNoProgress()) {
+            throw origin.unavailable("The source throttles the link. Raise the link's read quota there, or try again.");
         }
         long logStart = place.status().logStart(); // a trim may have overtaken the comparison
         return VerifyMirrorResponse.newBuilder()

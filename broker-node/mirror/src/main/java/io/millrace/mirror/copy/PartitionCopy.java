@@ -12,8 +12,11 @@ import io.millrace.mirror.source.SourceTopic.Leader;
 import io.millrace.replication.extent.BlockPendingException;
 import io.millrace.replication.state.mirror.MirrorProgress;
 import io.millrace.time.Time;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides what one partition requests from its source, and what it stores. It never waits. Thread safe.
@@ -23,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Epochs do not show that a log was replaced, so a response may also be held until a {@link HistoryCheck} has passed.
  */
 final class PartitionCopy {
+    private static final Logger LOG = LoggerFactory.getLogger(PartitionCopy.class);
     private static final long MIN_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -33,6 +37,8 @@ final class PartitionCopy {
     private static final long DEPOSED_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private static final long MAX_HELD_BYTES = 8 << 20;
+    /** After this many checks in a row were refused, the source is taken to be unable to read the batch. */
+    private static final int MAX_REFUSED_CHECKS = 10;
 
     enum Need {
         EPOCH_END,
@@ -45,12 +51,13 @@ final class PartitionCopy {
     /** What the partition needs from a broker of the source. The response counts only for the same instance. */
     record Request(Need kind, Target target, long offset, int maxBytes, long logEnd, int lastEpoch) {}
 
-    /** The response to a request for new batches, with the time of its arrival. */
+    /** The response to a request for new batches or for the bounds, with the time of its arrival. */
     private record Response(Request request, CommittedBatches read, Bounds bounds, long bytes, long millis) {}
 
     /** A divergence that a deposed leader would report as well. */
     private record Suspicion(String reason, int epoch, long sinceNanos) {}
 
+    private final String name;
     private final PartitionOrigin origin;
     private final MirroredLog log;
     private final int maxBatchBytes;
@@ -65,6 +72,7 @@ final class PartitionCopy {
     private @Nullable Request inFlight;
     private @Nullable Response held;
     private @Nullable HistoryCheck check;
+    private int refusedChecks;
     private long sourceStart;
 
     /** Where the next fetch begins if the source's log starts above the local end. */
@@ -83,6 +91,7 @@ final class PartitionCopy {
     /** @param name of the local partition, for the log */
     PartitionCopy(
             String name, PartitionOrigin origin, MirroredLog log, MirrorProgress stored, int maxBatchBytes, Time time) {
+        this.name = name;
         this.origin = origin;
         this.log = log;
         this.maxBatchBytes = maxBatchBytes;
@@ -245,16 +254,18 @@ final class PartitionCopy {
             return;
         }
         long end = writes.end();
-        if (bounds.logStart() < end && (mismatch != null || bounds.logEnd() < end)) {
+        // Without topic IDs, only the epochs distinguish a new topic from one whose copied records have expired.
+        if ((bounds.logStart() < end || origin.topicId() == null) && (mismatch != null || bounds.logEnd() < end)) {
             diverged(mismatch == null ? EpochEnd.onlyHere(bounds.logEnd(), end) : mismatch, request);
             return;
         }
         progress.seen(bounds.logEnd(), time.millis());
         if (noSpace != null) {
-            sourceStart = bounds.logStart();
-            writes.trimTo(sourceStart);
-            restart();
-            retryLater(noSpace);
+            if (bounds.logStart() > sourceStart) {
+                hold(new Response(request, new CommittedBatches(List.of(), false, null), bounds, 0, time.millis()));
+            } else {
+                retryLater(noSpace);
+            }
         } else if (bounds.logStart() > request.offset() || mismatch != null) {
             mismatch = null;
             resumeAt = bounds.logStart();
@@ -275,7 +286,7 @@ final class PartitionCopy {
         }
     }
 
-    /** Returns whether batches were accepted. They are decompressed without the lock. */
+    /** Returns whether batches were accepted or held. They are decompressed without the lock. */
     boolean onFetched(Request request, Fetched fetched) {
         long millis = time.millis();
         CommittedBatches read = CommittedBatches.of(fetched, request.offset(), request.logEnd(), maxBatchBytes)
@@ -289,15 +300,18 @@ final class PartitionCopy {
             return false;
         }
         long start = response.bounds().logStart();
-        if (!trust.needsCheck(connection, response.bytes() > 0 || start > sourceStart, time.nanos())) {
-            return accept(response);
-        }
-        if (start >= writes.end()) {
+        boolean changesLog =
+                response.bytes() > 0 || start > sourceStart || (!trust.hasPassed() && sweep().remainder() != null);
+        return trust.needsCheck(connection, changesLog, time.nanos()) ? hold(response) : acceptWithStart(response);
+    }
+
+    private boolean hold(Response response) {
+        if (response.bounds().logStart() >= writes.end()) {
             return pass(response);
         }
         held = response;
         need = Need.HISTORY;
-        return false;
+        return response.bytes() > 0;
     }
 
     private void beginCheck(Response response) {
@@ -354,11 +368,22 @@ final class PartitionCopy {
     }
 
     private boolean pass(Response response) {
+        refusedChecks = 0;
         trust.passed();
+        return acceptWithStart(response);
+    }
+
+    private boolean acceptWithStart(Response response) {
+        sourceStart = Math.max(sourceStart, response.bounds().logStart());
         return accept(response);
     }
 
     private boolean accept(Response response) {
+        if (noSpace != null) {
+            writes.trimTo(sourceStart);
+            retryLater(noSpace);
+            return false;
+        }
         dropHeld();
         need = Need.BATCHES;
         Request request = response.request();
@@ -381,7 +406,6 @@ final class PartitionCopy {
         }
         progress.seen(bounds.logEnd(), response.millis());
         progress.fetched(request.offset(), writes.end() > end, bounds.lastStableOffset());
-        sourceStart = Math.max(sourceStart, bounds.logStart());
         CommittedBatches.Defect defect = read.defect();
         if (defect == null) {
             problem = writes.isIdle() ? "" : problem;
@@ -391,6 +415,30 @@ final class PartitionCopy {
             retryLater(defect.reason());
         }
         return writes.end() > end;
+    }
+
+    /** Takes an error that the source has returned for this partition alone. */
+    synchronized void onPartitionError(Request request, String reason) {
+        if (!end(request)) {
+            return;
+        }
+        if (held == null || check == null || ++refusedChecks < MAX_REFUSED_CHECKS) {
+            retryLater(reason);
+            return;
+        }
+        if (check.turnToOldest()) {
+            LOG.warn("The source of {} cannot read the last copied batch; comparing the oldest ones: {}", name, reason);
+        } else if (trust.isById() && request.target().leaderEpoch() >= 0 && request.lastEpoch() >= 0) {
+            LOG.warn(
+                    "Cannot compare {} with its source; continuing because the topic ID and the leader epochs agree."
+                            + " Run `millrace mirror verify` once the source is repaired: {}",
+                    name,
+                    reason);
+            pass(held);
+        } else {
+            refusedChecks = 0;
+            retryLater(reason);
+        }
     }
 
     synchronized void onRefused(Request request, String reason) {
@@ -413,6 +461,9 @@ final class PartitionCopy {
             problemNanos = now;
         }
         problem = reason;
+        if (noSpace != null) {
+            restart(); // The next start checks the space again.
+        }
         dropHeld();
         leader = null;
         retryNanos = now + Math.min(MAX_BACKOFF_NANOS, MIN_BACKOFF_NANOS + (now - problemNanos) / 2);
@@ -451,9 +502,9 @@ final class PartitionCopy {
         return progress.sweep();
     }
 
-    /** Whether the copy is running, and has caught up since a sweep became necessary. */
+    /** Whether the copy is running, has checked the history, and has caught up since a sweep became necessary. */
     synchronized boolean isCaughtUpForSweep() {
-        return broker() >= 0 && progress.hasCaughtUpSinceHole();
+        return broker() >= 0 && trust.hasPassed() && progress.hasCaughtUpSinceHole();
     }
 
     synchronized MirrorProgress progress() {

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The real copy of a link between a simulated source and simulated logs, on one thread and in simulated time. */
 final class CopyRig {
@@ -19,10 +20,13 @@ final class CopyRig {
     private static final Duration STEP = Duration.ofMillis(10);
 
     private final Random random;
-    private final UUID topicId;
     private final LinkCopy link;
     private final List<MirrorProgress> stored;
     final ManualTime time = new ManualTime();
+
+    @Nullable
+    UUID topicId;
+
     final SimulatedSource source;
     final List<SimulatedLog> logs;
     final List<PartitionCopy> copies = new ArrayList<>();

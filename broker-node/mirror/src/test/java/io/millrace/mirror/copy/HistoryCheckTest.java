@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The source gets another log without an error, a new leader epoch or a new topic ID. */
@@ -86,6 +87,60 @@ class HistoryCheckTest {
         copyThreeBatches(1);
 
         assertThat(rig.source.fetchedBytes).isEqualTo(rig.copies.get(0).storedBytes());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 0, 8", "0, 4, 8", "0, 0, 6"})
+    void anUnreadableHistoryNeedsTheOldestBatchesOrATopicId(long connection, long unreadableFrom, long end) {
+        copyThreeBatches(connection);
+        source.isUnreadable = offset -> offset >= unreadableFrom && offset < 6;
+        rig.changeLeader();
+        produce(1);
+        rig.run(Duration.ofSeconds(30));
+
+        assertThat(failure()).isEmpty();
+        assertThat(log.end).isEqualTo(end);
+    }
+
+    @Test
+    void aFullDiskTrimsNothingOfAnotherHistory() {
+        copyThreeBatches(Fetched.BY_NAME);
+        log.isFull = true;
+        rig.changeLeader();
+        source.truncate(0);
+        produce(5);
+        source.trim(4);
+
+        assertDiverged();
+    }
+
+    @Test
+    void aSweepWaitsForTheCheck() {
+        copyThreeBatches(Fetched.BY_NAME);
+        rig.storeProgress();
+        rig.changeLeader();
+        source.truncate(0);
+        produce(5);
+
+        for (int i = 0; i < 100; i++) {
+            rig.step();
+            assertThat(rig.copies.get(0).isCaughtUpForSweep()).isFalse();
+        }
+    }
+
+    @Test
+    void otherEpochsWithoutATopicIdTrimNothing() {
+        rig.topicId = null;
+        source.elect(0);
+        copyThreeBatches(Fetched.BY_NAME);
+        rig.changeLeader();
+        SimulatedPartition recreated = new SimulatedPartition();
+        recreated.produce(9);
+        recreated.trim(8);
+        rig.source.partitions.set(0, recreated);
+
+        assertThat(failure()).startsWith("diverged: ");
+        assertThat(log.start).isZero();
     }
 
     private void copyThreeBatches(long connection) {

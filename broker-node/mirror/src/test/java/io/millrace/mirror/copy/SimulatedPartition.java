@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,7 @@ final class SimulatedPartition {
     long end;
     int epoch;
     int broker;
+    LongPredicate isUnreadable = offset -> false;
 
     /** A former leader that still responds. */
     @Nullable
@@ -240,6 +242,9 @@ final class SimulatedPartition {
     Reply<Fetched> fetch(long offset, int maxBytes, boolean isFirst) {
         if (offset < start || offset > end) {
             return new Reply.OutOfRange<>();
+        }
+        if (isUnreadable.test(offset)) {
+            return new Reply.Refused<>("unreadable");
         }
         long stable = stableEnd();
         List<Batch> found = batches.stream()

@@ -46,7 +46,8 @@ final class SimulatedSource implements SourceReader {
 
     SimulatedSource(Random random, int count) {
         this.random = random;
-        this.partitions = Stream.generate(SimulatedPartition::new).limit(count).toList();
+        this.partitions = new ArrayList<>(
+                Stream.generate(SimulatedPartition::new).limit(count).toList());
     }
 
     @Override

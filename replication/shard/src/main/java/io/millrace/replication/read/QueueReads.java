@@ -86,13 +86,13 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
         return times;
     }
 
-    /** Returns how many offsets below {@code end} have no record, from the beginning of an offset's extent on. */
+    /** Returns how many offsets in [offset, end) have no record; possibly fewer if a bound is inside an extent. */
     public long countHoles(PartitionId partition, long offset, long end) {
         long[] holes = {end - offset};
         Boolean unused = source.read(partition, (rows, handle) -> {
             ExtentRows.scan(rows, handle, offset, extent -> {
                 if (extent.baseOffset() < end) {
-                    holes[0] += Math.max(0, offset - extent.baseOffset()) - extent.records();
+                    holes[0] -= extent.records();
                 }
                 return extent.lastOffset() + 1 < end;
             });
