@@ -271,7 +271,7 @@ public record Repository(ObjectStore store, String id) {
 
     // ---- notices
 
-    /** A notice stands in for a manifest that a full store has no room for, so that a clone sees the other writer. */
+    /** A notice replaces a manifest that a full store has no room for, so that a clone sees the other writer. */
     public String noticeKey(ManifestId backup) {
         return id + "/manifests/" + backup + ".notice";
     }

@@ -48,9 +48,10 @@ final class RemoteReadBufferTest {
 
     RemoteReadBufferTest(@TempDir Path directory) throws IOException {
         root = Files.createDirectory(directory.resolve("store"));
-        store = new FaultyStore(new DirectoryStore(root));
+        DirectoryStore files = new DirectoryStore(root);
+        new Repository(files, "one").create("cluster");
+        store = new FaultyStore(files);
         repository = new Repository(store, "one");
-        repository.create("cluster");
         buffer = new RemoteReadBuffer(
                 new StoredBlocks(number -> repository, () -> doubt),
                 (long) CAPACITY * batch.remaining(),

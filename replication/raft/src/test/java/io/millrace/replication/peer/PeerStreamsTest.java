@@ -98,7 +98,11 @@ class PeerStreamsTest {
     @Test
     void givesBackWhatItWasLent() throws Exception {
         TestPeer a = broker(1);
-        TestPeer b = broker(2);
+        // With the standard limits, the receiver would read all the payloads that it is to leave unread.
+        int mib = 1 << 20;
+        TestPeer b = new TestPeer(
+                2, 1, new PeerLimits(2, mib, 4L * mib, 4L * mib, 16, 64L * mib, 8, 2, mib, 16), TestPeer.TIMES, 0);
+        opened.add(b);
         a.lends = true;
         pair(a, b);
         for (int index = 1; index <= 100; index++) {
