@@ -40,6 +40,7 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
 
     private static final String RECOPY =
             " Reset its offsets here, or delete the group here so that the link copies it again";
+    private static final String SET_START = " Set one with kafka-share-groups.sh --reset-offsets";
 
     /** The states are numbered by their severity. */
     private static final Comparator<MirrorComparison> SEVERITY =
@@ -75,7 +76,7 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
     }
 
     static String text(MirrorComparison row) {
-        return "group " + row.getGroup() + " " + row.getDetail();
+        return "group " + (row.getGroup().isEmpty() ? "''" : row.getGroup()) + " " + row.getDetail();
     }
 
     private MirrorComparison topic(MirrorTopic topic) {
@@ -164,15 +165,21 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
             SourceTopic source = plan.source().topics().get(topic);
             boolean isEmpty =
                     source != null && ends.sum(topic, source.partitions()).equals(OptionalLong.of(0));
-            return isEmpty
-                            || GroupSetting.SHARE_AUTO_OFFSET_RESET
-                                    .in(sides.validSettings(name))
-                                    .equals("earliest")
+            // The link copies no configs to a group that is in use here.
+            TargetGroups.Entry here = sides.target().get(name);
+            Map<String, String> settings = mirror == null && !here.isInUse()
+                    ? sides.validSettings(name)
+                    : here.group().getSettingsMap();
+            return isEmpty || (isEarliest(sides.validSettings(name)) && isEarliest(settings))
                     ? Finding.EQUAL
                     : new Finding(
                             State.DIFFERENT,
-                            "has no stored start offset at the source, so it would start at the end here."
-                                    + " Set one with kafka-share-groups.sh --reset-offsets");
+                            "has no stored start offset at the source, so it would start at the "
+                                    + (isEarliest(settings) ? "beginning" : "end") + " here." + SET_START);
+        }
+
+        private static boolean isEarliest(Map<String, String> settings) {
+            return GroupSetting.SHARE_AUTO_OFFSET_RESET.in(settings).equals("earliest");
         }
 
         MirrorComparison row() {
@@ -256,7 +263,7 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
                 return new Finding(
                         State.DIFFERENT, at(id, ours) + ", but no longer has an offset at the source." + RECOPY);
             }
-            Finding finding = theirs == null ? onlyHere(ours) : compare(id, theirs, ours, log);
+            Finding finding = theirs == null ? onlyHere(id, ours, log) : compare(id, theirs, ours, log);
             // A Millrace source has deleted the same records. Kafka deletes only whole segments.
             boolean losesRecords =
                     isFromKafka() && ours.getOffset() >= log.getLogStart() && ours.getOffset() < log.getKeptFrom();
@@ -268,10 +275,19 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
                     : finding;
         }
 
-        private Finding onlyHere(Offset ours) {
-            return group().isShare() && ours.getOrigin() == Origin.COPIED && !there().isEmpty()
+        /** The copy of a share group has an offset on every partition. It is the log start unless the source has reported one. */
+        private Finding onlyHere(PartitionId id, Offset ours, MirrorPartitionOffsets log) {
+            if (!group().isShare() || ours.getOrigin() != Origin.COPIED || there().isEmpty()) {
+                return new Finding(State.MOVED, "has offsets only here");
+            }
+            long start = Math.max(ours.getOffset(), log.getLogStart());
+            return start >= log.getLogEnd() || (start == log.getLogStart() && isEarliest(sides.validSettings(name)))
                     ? Finding.EQUAL
-                    : new Finding(State.MOVED, "has offsets only here");
+                    : new Finding(
+                            State.DIFFERENT,
+                            "has no stored start offset for partition " + id.number()
+                                    + " at the source, so it would receive all records from offset " + start + " here."
+                                    + SET_START);
         }
 
         private Finding compare(PartitionId id, Committed committed, Offset ours, MirrorPartitionOffsets log) {

@@ -1,5 +1,6 @@
 package io.millrace.mirror.control;
 
+import com.google.common.base.Suppliers;
 import com.google.common.collect.Multimaps;
 import com.google.common.collect.Sets;
 import com.google.common.hash.HashCode;
@@ -22,6 +23,7 @@ import io.millrace.internal.v1.MirrorPartitionOffsets.Offset;
 import io.millrace.internal.v1.MirrorPartitionOffsets.Origin;
 import io.millrace.mirror.control.TargetGroups.Coverage;
 import io.millrace.mirror.source.MirrorSource.Committed;
+import io.millrace.mirror.source.SourceCluster;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
@@ -36,6 +38,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -61,8 +65,15 @@ final class GroupCopy {
         this.term = term;
     }
 
-    /** Returns the faults of the groups that were not copied completely. A group that fails delays no other. */
-    Map<String, Fault> copy(LinkPlan plan, List<Topic> topics, GroupSides sides) {
+    /**
+     * Returns the faults of the groups that were not copied completely. A group that fails delays no other.
+     *
+     * @param source reads the source's topics again, before an offset is deleted
+     */
+    Map<String, Fault> copy(LinkPlan plan, List<Topic> topics, GroupSides sides, Supplier<SourceCluster> source) {
+        Supplier<ItemResult<LinkPlan>> latest =
+                Suppliers.memoize(() -> ItemResult.attempt(() -> new LinkPlan(link, plan.image(), source.get())));
+        Predicate<Topic> isAtSource = topic -> latest.get().get().sourceOf(topic) != null;
         Set<String> all =
                 Sets.union(sides.source().keySet(), sides.settings().values().keySet());
         stored.keySet().retainAll(all);
@@ -71,7 +82,7 @@ final class GroupCopy {
         List<String> names = List.copyOf(all);
         List<ItemResult<String>> results = Parallel.each(names, name -> {
             if (sides.source().containsKey(name)) {
-                copyOffsets(plan, topics, sides, name);
+                copyOffsets(plan, topics, sides, name, isAtSource);
             }
             if (sides.settings().values().containsKey(name) && sides.mayRead(name, sourceNames)) {
                 copySettings(sides, name);
@@ -108,7 +119,8 @@ final class GroupCopy {
         copiedSettings.put(name, wanted.keySet());
     }
 
-    private void copyOffsets(LinkPlan plan, List<Topic> topics, GroupSides sides, String name) {
+    private void copyOffsets(
+            LinkPlan plan, List<Topic> topics, GroupSides sides, String name, Predicate<Topic> isAtSource) {
         if (!sides.obstacle(plan, name).isEmpty()) {
             return;
         }
@@ -122,10 +134,11 @@ final class GroupCopy {
                     positions.add(position(new PartitionId(topic.id(), number), committed));
                 }
             });
-            if (mayDelete) {
-                sides.stale(plan, name, topic)
-                        .forEach(number ->
-                                positions.add(new StoredPosition(new PartitionId(topic.id(), number), -1, -1, "")));
+            // The source also omits the offsets in a topic that was just deleted or hidden. A failover needs those.
+            Set<Integer> stale = sides.stale(plan, name, topic);
+            if (mayDelete && !stale.isEmpty() && isAtSource.test(topic)) {
+                stale.forEach(
+                        number -> positions.add(new StoredPosition(new PartitionId(topic.id(), number), -1, -1, "")));
             }
         }
         // No group waits for a partition whose leader has not responded.

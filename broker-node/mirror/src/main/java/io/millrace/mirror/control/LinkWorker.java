@@ -287,7 +287,7 @@ final class LinkWorker implements AutoCloseable {
 
     /** Returns the faults of the groups that were not copied. Needs the turn. */
     Map<String, Fault> copyGroups(LinkPlan plan, List<Topic> topics, GroupSides sides) {
-        return groups.copy(plan, topics, sides);
+        return groups.copy(plan, topics, sides, source::cluster);
     }
 
     /** Runs work between two rounds. Faults: OVERLOADED if a round takes too long. */

@@ -235,7 +235,37 @@ final class ComparisonTest {
         there.put(GROUP, new SourceGroup(true, true, ImmutableTable.of(), Set.of(), Set.of("orders"), ""));
         assertState(State.DIFFERENT, "no stored start offset");
         configs = Map.of(GROUP, Map.of("share.auto.offset.reset", "earliest"));
+        assertState(State.DIFFERENT, "start at the end");
+        group.putSettings("share.auto.offset.reset", "earliest");
         assertState(State.EQUAL, "");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"latest, 0, DIFFERENT", "latest, 100, EQUAL", "earliest, 0, EQUAL", "earliest, 40, DIFFERENT"})
+    void aShareGroupMayLackTheStartOffsetOfOnePartition(String reset, long copied, State state) {
+        image = changed(image.raiseFormats(Formats.FOURTH));
+        group.setIsShare(true);
+        here.setShareGroup(GROUP).setOffset(copied);
+        configs = Map.of(GROUP, Map.of("share.auto.offset.reset", reset));
+        var other = ImmutableTable.of("orders", 1, new Committed(0, -1, ""));
+        there.put(GROUP, new SourceGroup(true, true, other, Set.of(), Set.of("orders"), ""));
+        assertState(state, state == State.EQUAL ? "" : "no stored start offset for partition 0");
+    }
+
+    @Test
+    @SuppressWarnings("NullAway") // The copy has no services, so any write fails.
+    void offsetsStayIfTheirTopicVanishesWhileTheGroupsAreRead() {
+        there.put(GROUP, new SourceGroup(false, true, ImmutableTable.of(), Set.of(), Set.of("orders"), ""));
+        assertThat(sides().stale(plan(), GROUP, Links.topic(image))).containsExactly(0);
+        assertThat(new GroupCopy(null, link, 1).copy(plan(), List.of(Links.topic(image)), sides(), Links::cluster))
+                .isEmpty();
+    }
+
+    @Test
+    void aBlockerShowsTheEmptyGroupName() {
+        there.put("", at(1));
+        assertThat(new Comparison(plan(), sides(), ends).blocker(Links.topic(image), Set.of(State.COPYING)))
+                .startsWith("group '' has");
     }
 
     @ParameterizedTest
