@@ -93,7 +93,7 @@ async function duringUpgrade(page) {
 async function finalize(page) {
   for (const id of [2, 3]) await broker(`upgrade ${id}`);
   await go(page, '#/brokers');
-  await act(buttonIn(page, 'Finalize upgrade'), { effect: 'formats 2 to 3', command: 'millrace cluster finalize', confirm: 'finalize' });
+  await act(buttonIn(page, 'Finalize upgrade'), { effect: 'formats 2 to 4', command: 'millrace cluster finalize', confirm: 'finalize' });
   await inspectAll(page, { clients: '#/clients' }, 'finalized-');
   await page.getByText('This list lacks').waitFor({ state: 'detached' });
 }

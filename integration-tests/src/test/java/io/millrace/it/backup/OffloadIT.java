@@ -51,6 +51,8 @@ class OffloadIT {
             Content history = offloaded.offload("history", 1, RECORDS, 2_000_000);
             Content wide = offloaded.offload("wide", 200, RECORDS, 0);
             offloaded.awaitDiskUseBelow((history.bytes() + wide.bytes()) / 6);
+            // This also postpones the periodic sample, whose reads would be counted below.
+            assertThat(offloaded.client.admin().backups().verify().damage()).isEmpty();
 
             assertMoveLoadsNoRecord(offloaded);
             assertKafkaReads(offloaded.broker, history);
@@ -69,7 +71,6 @@ class OffloadIT {
         PartitionDescription moved =
                 offloaded.client.admin().describeTopic("wide").partitions().get(0);
         assertThat(moved.offloadedBytes()).isEqualTo(moved.bytes());
-        // A backup may read its manifests meanwhile, which are smaller than one record.
         assertThat(read).isLessThan(VALUE_BYTES);
     }
 

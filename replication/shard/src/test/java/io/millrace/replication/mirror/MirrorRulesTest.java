@@ -33,7 +33,7 @@ class MirrorRulesTest {
                 "fence of trims | TRIM | state/command/PartitionCommands | !write.acceptsLink(command.mirrorVersion()) | false",
                 "fence of positions | POSITION | state/command/MirrorCommands | partition.write().isMirror() | true",
                 "term of the controller | TERM | state/command/MirrorCommands | term >= row.term() | true",
-                "local commits stay | COMMIT | state/command/MirrorCommands | known != null && isLocal(known) | false",
+                "local commits stay | COMMIT | state/command/MirrorCommands | known != null && known.isLocal() | false",
                 "fence of imports | QUEUE | state/command/WorkQueueCommands | partition.write().isMirror() | true"
             })
     void aSeedFailsWithout(
