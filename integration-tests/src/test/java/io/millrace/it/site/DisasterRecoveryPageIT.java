@@ -128,7 +128,10 @@ class DisasterRecoveryPageIT {
         assertThat(run(blocks.get(1), east, west).get(2).lines()).containsExactly("one", "two");
         String id = east.admin().describeTopic("orders").id();
         west.awaitCopy(east, "orders");
-        await().until(() -> west.mirrors().describe(east.link(), "orders").groups() == 1);
+        // An offset that is copied before its records is limited to the log end until the next round.
+        await().until(() -> west.mirrors().describe(east.link(), "orders").comparisons().stream()
+                .anyMatch(one ->
+                        one.group().equals("billing") && one.targetOffset().orElse(-1) == 2));
 
         east.close();
         List<CliTool.Run> failover = run(blocks.get(2), east, west);
