@@ -66,7 +66,8 @@ public final class BackupReport {
                     lines,
                     "size",
                     Figures.bytes(status.liveBytes()) + " used by the newest restore point, "
-                            + Figures.bytes(status.deadBytes()) + " of other data");
+                            + Figures.bytes(status.deadBytes())
+                            + " of other data (in this repository, at the last cleanup)");
         }
         if (!status.error().isEmpty()) {
             Instant since = status.errorSince();
@@ -104,7 +105,7 @@ public final class BackupReport {
     private static String verification(Backups.Status status) {
         Backups.Verification last = status.verification();
         if (last == null) {
-            return "not yet; 'millrace backup verify' reads the newest restore point";
+            return "no result yet; run 'millrace backup verify', and after an upgrade first 'millrace cluster finalize'";
         }
         String read = last.checkedBytes() < last.totalBytes()
                 ? "a sample of " + Figures.bytes(last.checkedBytes())

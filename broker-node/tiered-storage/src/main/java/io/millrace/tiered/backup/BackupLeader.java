@@ -2,7 +2,6 @@ package io.millrace.tiered.backup;
 
 import com.google.common.collect.Comparators;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import com.google.protobuf.ByteString;
 import io.millrace.broker.controller.Controller;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.backup.codec.BackupCodec;
@@ -17,6 +16,7 @@ import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.tiered.backup.StatusBoard.Work;
 import io.millrace.tiered.repository.StoreFaults;
+import io.millrace.v1.RepositoryDependency;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -61,11 +61,11 @@ final class BackupLeader implements Controller {
     /** The number of the repository whose restore points were listed. */
     private volatile int listed;
 
-    /** The number of the repository of the last cleanup. A new one gets a cleanup at once, which starts the copy. */
-    private int cleaned;
+    /** What the last cleanup has started from. A change gets a cleanup at once, which starts or resumes a copy. */
+    private Situation cleaned = new Situation(0, List.of(), false);
 
-    /** The id of the last restore from another repository whose copy a cleanup has started. */
-    private ByteString copiedRestore = ByteString.EMPTY;
+    /** @param copied the other repositories whose records are being copied */
+    private record Situation(int repository, List<String> copied, boolean isDamaged) {}
 
     private long nextBackupNanos;
     private long nextCleanupNanos;
@@ -179,15 +179,18 @@ final class BackupLeader implements Controller {
         long began = services.now();
         int repository = listed;
         BackupStatus now = status();
-        ByteString restore = term.image().backups().restore().getId();
-        boolean hasNewRestore = !restore.equals(copiedRestore)
-                && dependencies.found().stream().anyMatch(one -> one.getRemainingBytes() > 0);
-        boolean isDue = began - nextCleanupNanos >= 0 || cleaned != repository || hasNewRestore;
+        Situation situation = new Situation(
+                repository,
+                now.getDependenciesList().stream()
+                        .filter(one -> one.getRemainingBytes() > 0)
+                        .map(RepositoryDependency::getRepository)
+                        .toList(),
+                now.getVerification().getDamaged());
+        boolean isDue = began - nextCleanupNanos >= 0 || !cleaned.equals(situation);
         if (!isDue || now.getState() != BackupStatus.State.ACTIVE || !now.hasNewest()) {
             return;
         }
-        cleaned = repository;
-        copiedRestore = hasNewRestore ? restore : copiedRestore;
+        cleaned = situation;
         Duration interval =
                 Comparators.min(CLEANUP_INTERVAL, services.retention().dividedBy(2));
         Duration pause = succeeds(Work.CLEANUP, cleanup::run) ? interval : Comparators.min(interval, CLEANUP_RETRY);

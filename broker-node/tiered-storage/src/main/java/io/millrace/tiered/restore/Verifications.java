@@ -32,6 +32,8 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Verifies restore points: it reads their snapshots, lists their packs, and reads all or some of these. The result for the
@@ -39,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  * the permissions. Thread safe. Methods block, and throw {@link FaultException}.
  */
 public final class Verifications {
+    private static final Logger LOG = LoggerFactory.getLogger(Verifications.class);
     private static final long SAMPLE_BYTES = 128 << 20;
     private static final int SAMPLE_PACKS = 64;
 
@@ -221,6 +224,10 @@ public final class Verifications {
 
     /** The newest restore point of a fenced cluster may be that of its clone. */
     private void store(BackupCommand.Verified.Builder verified) {
+        BackupRow.Verification result = verified.getVerification();
+        if (!result.getDamage().isEmpty()) {
+            LOG.warn("Restore point {} is damaged: {}", result.getRestorePoint(), result.getDamage());
+        }
         if (metadata.image().formats() >= Formats.FOURTH && repositories.isUsable()) {
             verified.getVerificationBuilder().setTimeMillis(clock.millis());
             var unused = metadata.changeBackups(BackupCommand.newBuilder().setVerified(verified));
