@@ -361,9 +361,8 @@ final class DamagedRepositoryTest {
         try (QueueWorker unused = client.work("work")
                 .handle(message ->
                         handled.put(message.offset(), new Value("jobs", message.offset(), text(message.value()))))) {
-            SOON
-                    .untilAsserted(() -> assertThat(queue(client))
-                            .matches(state -> state.problem().isEmpty() && state.pending() == 0));
+            SOON.untilAsserted(() ->
+                    assertThat(queue(client)).matches(state -> state.problem().isEmpty() && state.pending() == 0));
         }
         return List.copyOf(handled.values());
     }
