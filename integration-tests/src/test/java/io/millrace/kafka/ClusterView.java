@@ -4,6 +4,7 @@ import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.broker.config.ConfigLoader;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.core.Elections;
+import io.millrace.broker.fetch.ReadOrder;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -107,6 +108,7 @@ final class ClusterView implements Routes, ClusterHealth {
                 unstored,
                 new AppendOrder(),
                 new SeenGaps(),
+                new ReadOrder(),
                 new LastTransaction(),
                 new ClientLink(new ConnectedClient(), new CompletableFuture<>(), reason -> {}),
                 ClientThrottles.NONE,

@@ -14,7 +14,13 @@ public sealed interface FetchAnswer {
     /** Whole batches, possibly none. {@code aborted}: as in {@link io.millrace.replication.ReadBatches}. */
     record Records(
             int part, PartitionStatus status, ByteBuffer batches, long nextOffset, List<AbortedRanges.Range> aborted)
-            implements FetchAnswer {}
+            implements FetchAnswer {
+        private static final ByteBuffer NO_BATCHES = ByteBuffer.allocate(0);
+
+        static Records none(int part, PartitionStatus status, long offset) {
+            return new Records(part, status, NO_BATCHES, offset, List.of());
+        }
+    }
 
     /** @param status the partition's status, if the partition was found */
     record Failed(int part, Fault fault, @Nullable PartitionStatus status) implements FetchAnswer {}

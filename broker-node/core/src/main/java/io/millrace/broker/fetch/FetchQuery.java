@@ -1,7 +1,9 @@
 package io.millrace.broker.fetch;
 
 import io.millrace.replication.Isolation;
+import io.millrace.replication.PartitionStatus;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +34,16 @@ public record FetchQuery(List<Part> parts, int minBytes, int maxBytes, long wait
         public Part(
                 @Nullable UUID topicId, String topic, int partition, long offset, int maxBytes, @Nullable Fence fence) {
             this(topicId, topic, partition, offset, maxBytes, fence, -1);
+        }
+
+        boolean hasPartitionOf(Part other) {
+            return partition == other.partition && Objects.equals(topicId, other.topicId) && topic.equals(other.topic);
+        }
+
+        /** Estimates the bytes after the offset from the mean record size. The result is 0 only if there are none. */
+        long backlogBytes(PartitionStatus status, Isolation isolation) {
+            long perRecord = status.records() == 0 ? 1 : Math.max(1, status.bytes() / status.records());
+            return Math.max(0, isolation.end(status) - Math.max(-1, offset)) * perRecord;
         }
     }
 

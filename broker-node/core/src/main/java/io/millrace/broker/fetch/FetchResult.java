@@ -6,8 +6,9 @@ import java.util.List;
  * The result of a read.
  *
  * @param neededBytes if positive, nothing was read: the first batch has this size, which was not allowed
+ * @param servedParts how many parts had their turn before the response was full
  */
-public record FetchResult(List<FetchAnswer> answers, int neededBytes) {
+public record FetchResult(List<FetchAnswer> answers, int neededBytes, int servedParts) {
     /** Returns the size of the batches. */
     public long bytes() {
         long bytes = 0;

@@ -23,7 +23,7 @@ public final class Fetches {
     final Executor executor;
     final ScheduledExecutorService timers;
     final ReadListener listener;
-    final Set<FetchSession> waiting = ConcurrentHashMap.newKeySet();
+    final Set<PendingFetch> waiting = ConcurrentHashMap.newKeySet();
     volatile boolean isStopping;
     volatile boolean hasObjectStore;
 
@@ -75,12 +75,12 @@ public final class Fetches {
     public record FoundOffset(long offset, long timestampMillis, int leaderEpoch, PartitionStatus status) {}
 
     /**
-     * Creates a session, which {@link FetchSession#start} starts.
+     * Creates a session, which {@link PendingFetch#start} starts.
      *
      * @param loop the thread of the client's connection, which gets only work that is small and does not block
      */
-    public FetchSession open(Caller caller, FetchQuery query, Executor loop) {
-        return new FetchSession(this, caller, query, loop);
+    public PendingFetch open(Caller caller, FetchQuery query, ReadOrder order, Executor loop) {
+        return new PendingFetch(this, caller, query, order, loop);
     }
 
     /** Makes sessions wait for offloaded records, which costs a check of each part. */
@@ -96,7 +96,7 @@ public final class Fetches {
     /** Ends the wait of all sessions, now and in future. */
     public void stopWaiting() {
         isStopping = true;
-        waiting.forEach(FetchSession::endWait);
+        waiting.forEach(PendingFetch::endWait);
     }
 
     public int waiting() {

@@ -8,7 +8,8 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The parts of a query that wait for an offloaded block. A part with a fault waits for none, since its read returns the
@@ -23,36 +24,53 @@ final class PendingBlocks {
         this.loads = loads;
     }
 
-    /** Returns false if memory shows that no part needs a block. Does not block. */
-    static boolean arePossible(FetchQuery query, Function<FetchQuery.Part, Place> places) {
-        for (FetchQuery.Part part : query.parts()) {
-            try {
-                Place place = places.apply(part);
-                if (place.shard().mayNeedBlock(place.id(), part.offset())) {
-                    return true;
-                }
-            } catch (FaultException e) {
-                // The read returns the fault.
-            }
-        }
-        return false;
+    /** Returns false if memory shows that the query waits for no block. Does not block. */
+    static boolean arePossible(FetchQuery query, int first, PartChecks checks) {
+        return !lacking(
+                        query,
+                        first,
+                        checks,
+                        1,
+                        (part, place) -> place.shard().mayNeedBlock(place.id(), part.offset()) ? part : null)
+                .isEmpty();
     }
 
     /** Begins to load the blocks that parts lack. Reads the index. */
-    static PendingBlocks request(FetchQuery query, Function<FetchQuery.Part, Place> places) {
-        IdentityHashMap<FetchQuery.Part, CompletableFuture<?>> loads = new IdentityHashMap<>();
-        for (FetchQuery.Part part : query.parts()) {
+    static PendingBlocks request(FetchQuery query, int first, PartChecks checks) {
+        return new PendingBlocks(lacking(query, first, checks, Integer.MAX_VALUE, (part, place) -> {
+            BlockPendingException pending = place.shard().requestBlock(place.id(), part.offset());
+            return pending == null ? null : pending.attempt();
+        }));
+    }
+
+    /**
+     * Returns what parts lack, in the order of the read, until the others have enough records to end the wait. The read
+     * requests the blocks of later parts if it reaches them.
+     */
+    private static <T> IdentityHashMap<FetchQuery.Part, T> lacking(
+            FetchQuery query,
+            int first,
+            PartChecks checks,
+            int maxParts,
+            BiFunction<FetchQuery.Part, Place, @Nullable T> lack) {
+        IdentityHashMap<FetchQuery.Part, T> found = new IdentityHashMap<>();
+        List<FetchQuery.Part> parts = query.parts();
+        long readyBytes = 0;
+        for (int turn = 0; turn < parts.size() && readyBytes < query.minBytes() && found.size() < maxParts; turn++) {
+            FetchQuery.Part part = parts.get((first + turn) % parts.size());
             try {
-                Place place = places.apply(part);
-                BlockPendingException pending = place.shard().requestBlock(place.id(), part.offset());
-                if (pending != null) {
-                    loads.put(part, pending.attempt());
+                Place place = checks.place(part);
+                T missing = lack.apply(part, place);
+                if (missing == null) {
+                    readyBytes += part.backlogBytes(PartChecks.storedStatus(place), query.isolation());
+                } else {
+                    found.put(part, missing);
                 }
             } catch (FaultException e) {
                 // The read returns the fault.
             }
         }
-        return new PendingBlocks(loads);
+        return found;
     }
 
     boolean isEmpty() {

@@ -35,11 +35,12 @@ final class FetchesTest {
         return new Fetches(partitions, groups, System::nanoTime, handedOver::add, timers, Fetches.ReadListener.NONE);
     }
 
-    private static FetchSession open(Fetches fetches) {
+    private static PendingFetch open(Fetches fetches) {
         FetchQuery.Part part = new FetchQuery.Part(null, "nowhere", 0, 0, 100, null);
         return fetches.open(
                 Caller.BROKER,
                 new FetchQuery(List.of(part), 1, 100, 1_000_000_000, Isolation.COMMITTED),
+                new ReadOrder(),
                 Runnable::run);
     }
 
@@ -58,9 +59,13 @@ final class FetchesTest {
     @Test
     void aReadOfManyPartitionsBeginsOnAReaderThread() {
         FetchQuery.Part part = new FetchQuery.Part(null, "nowhere", 0, 0, 100, null);
-        List<FetchQuery.Part> parts = Collections.nCopies(FetchSession.MAX_LOOP_PARTS + 1, part);
+        List<FetchQuery.Part> parts = Collections.nCopies(QueryReader.MAX_LOOP_PARTS + 1, part);
         fetches()
-                .open(Caller.BROKER, new FetchQuery(parts, 1, 100, 1_000_000_000, Isolation.COMMITTED), Runnable::run)
+                .open(
+                        Caller.BROKER,
+                        new FetchQuery(parts, 1, 100, 1_000_000_000, Isolation.COMMITTED),
+                        new ReadOrder(),
+                        Runnable::run)
                 .start(readable::incrementAndGet);
         assertThat(readable).hasValue(0);
         assertThat(handedOver).hasSize(1);
@@ -71,7 +76,7 @@ final class FetchesTest {
     @Test
     void aSessionThatWasAbandonedBeforeItsStartNeitherWaitsNorReads() {
         Fetches fetches = fetches();
-        FetchSession session = open(fetches);
+        PendingFetch session = open(fetches);
         session.abandon();
         session.start(readable::incrementAndGet);
         assertThat(readable).hasValue(0);

@@ -6,7 +6,7 @@ import io.millrace.broker.admission.Lane;
 import io.millrace.broker.fetch.FetchAnswer;
 import io.millrace.broker.fetch.FetchQuery;
 import io.millrace.broker.fetch.FetchResult;
-import io.millrace.broker.fetch.FetchSession;
+import io.millrace.broker.fetch.PendingFetch;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.quota.Throttle;
@@ -155,7 +155,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
     /** Reads when the quota allows it. At the deadline the response has no partitions, as that of a throttling Kafka broker. */
     private CompletableFuture<FetchResponseData> readInTurn(
             Call call,
-            FetchSession session,
+            PendingFetch session,
             int maxBytes,
             long deadlineNanos,
             Function<FetchResult, FetchResponseData> respond) {
@@ -195,16 +195,16 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
     }
 
     /** Returns a future that completes when the session is readable. */
-    private CompletableFuture<FetchSession> waited(Call call, FetchQuery query) {
+    private CompletableFuture<PendingFetch> waited(Call call, FetchQuery query) {
         CompletableFuture<Void> readable = new CompletableFuture<>();
-        FetchSession session = core.core().fetches().open(call.caller(), query, call.loop());
+        PendingFetch session = core.core().fetches().open(call.caller(), query, call.readOrder(), call.loop());
         session.start(() -> readable.complete(null));
         return readable.thenApply(now -> session);
     }
 
     /** Reads as much as memory allows now. Only a first batch that is larger than that has to wait for memory. */
     private CompletableFuture<FetchResponseData> read(
-            Call call, FetchSession session, int maxBytes, Function<FetchResult, FetchResponseData> respond) {
+            Call call, PendingFetch session, int maxBytes, Function<FetchResult, FetchResponseData> respond) {
         CompletableFuture<Grant> granted = new CompletableFuture<>();
         var unused =
                 core.core().admission().admitUpTo(call.caller(), Lane.READ, maxBytes, Runnable::run, granted::complete);
@@ -213,7 +213,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
 
     private CompletableFuture<FetchResponseData> read(
             Call call,
-            FetchSession session,
+            PendingFetch session,
             CompletableFuture<Grant> granted,
             Function<FetchResult, FetchResponseData> respond) {
         // A grant that had to wait arrives on the thread that has released the memory, which has other work.

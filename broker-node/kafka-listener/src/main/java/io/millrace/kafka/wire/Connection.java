@@ -1,6 +1,7 @@
 package io.millrace.kafka.wire;
 
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.fetch.ReadOrder;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.net.ClientSocket;
 import io.millrace.broker.net.ConnectedClient;
@@ -108,6 +109,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.unstored = new UnstoredBatches(services.unstoredBatches());
         AppendOrder appends = new AppendOrder();
         SeenGaps gaps = new SeenGaps();
+        ReadOrder readOrder = new ReadOrder();
         LastTransaction transaction = new LastTransaction();
         this.context = new Exchange.Context(
                 services.admission(),
@@ -123,6 +125,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                             unstored,
                             appends,
                             gaps,
+                            readOrder,
                             transaction,
                             link,
                             quota.throttles(),

@@ -7,13 +7,20 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.stream.ChunkedInput;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A response in chunks, so that Netty copies only what the channel accepts into direct memory. */
+/**
+ * A response in chunks, each of which is one gathering write. Large direct buffers reach the socket without a copy. Other
+ * parts are copied into direct memory, only as fast as the channel accepts them.
+ */
 final class ResponseChunks implements ChunkedInput<ByteBuf> {
     private static final int CHUNK_BYTES = 256 << 10;
+
+    /** Smaller parts are copied, which keeps a chunk within the 1,024 buffers of one system call. */
+    private static final int MIN_SHARED_BYTES = 1 << 10;
 
     private final Deque<ByteBuffer> parts;
     private final long length;
@@ -43,19 +50,57 @@ final class ResponseChunks implements ChunkedInput<ByteBuf> {
 
     @Override
     public @Nullable ByteBuf readChunk(ByteBufAllocator allocator) {
-        ByteBuffer first = parts.peek();
-        while (first != null && !first.hasRemaining()) {
-            parts.remove();
-            first = parts.peek();
-        }
-        if (first == null) {
+        List<ByteBuffer> pieces = nextPieces();
+        if (pieces.isEmpty()) {
             return null;
         }
-        int size = Math.min(CHUNK_BYTES, first.remaining());
-        ByteBuffer chunk = first.slice(first.position(), size);
-        first.position(first.position() + size);
-        progress += size;
-        return Unpooled.wrappedBuffer(chunk);
+        int copiedBytes = 0;
+        for (ByteBuffer piece : pieces) {
+            copiedBytes += isShared(piece) ? 0 : piece.remaining();
+        }
+        // Netty would copy the whole chunk if any of its components were on the heap.
+        ByteBuf copies = allocator.directBuffer(copiedBytes, copiedBytes);
+        List<ByteBuf> components = new ArrayList<>();
+        for (ByteBuffer piece : pieces) {
+            if (!isShared(piece)) {
+                copies.writeBytes(piece);
+                continue;
+            }
+            if (copies.isReadable()) {
+                components.add(copies.readRetainedSlice(copies.readableBytes()));
+            }
+            components.add(Unpooled.wrappedBuffer(piece));
+        }
+        if (copies.isReadable()) {
+            components.add(copies);
+        } else {
+            copies.release();
+        }
+        return components.size() == 1
+                ? components.get(0)
+                : allocator.compositeDirectBuffer(components.size()).addComponents(true, components);
+    }
+
+    private static boolean isShared(ByteBuffer piece) {
+        return piece.isDirect() && piece.remaining() >= MIN_SHARED_BYTES;
+    }
+
+    /** Removes the bytes of the next chunk from the parts. */
+    private List<ByteBuffer> nextPieces() {
+        List<ByteBuffer> pieces = new ArrayList<>();
+        for (int room = CHUNK_BYTES; room > 0 && !parts.isEmpty(); ) {
+            ByteBuffer part = parts.element();
+            int size = Math.min(room, part.remaining());
+            if (size > 0) {
+                pieces.add(part.slice(part.position(), size));
+            }
+            if (!part.position(part.position() + size).hasRemaining()) {
+                parts.remove();
+            }
+            room -= size;
+            progress += size;
+        }
+        return pieces;
     }
 
     @Override

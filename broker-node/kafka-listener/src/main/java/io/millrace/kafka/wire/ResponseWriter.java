@@ -49,8 +49,10 @@ final class ResponseWriter extends ByteBufferAccessor {
 
     @Override
     public void writeByteBuffer(ByteBuffer bytes) {
-        endPart();
-        parts.add(bytes.duplicate());
+        if (bytes.hasRemaining()) {
+            endPart();
+            parts.add(bytes.duplicate());
+        }
     }
 
     private void endPart() {

@@ -8,6 +8,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
+import io.millrace.broker.fetch.ReadOrder;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.SplitCalls;
 import io.millrace.broker.metadata.image.Topic;
@@ -80,6 +81,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         Caller caller = Callers.current();
         Readings readings = new Readings(
                 core.fetches(),
+                new ReadOrder(),
                 others == null ? errors : errors.withoutLeaders(), // the client cannot reach the leaders
                 settings.readers(),
                 Transport.loopOfCurrentCall(settings.readers()),

@@ -3,8 +3,9 @@ package io.millrace.broker.rpc.fetch;
 import io.grpc.Context;
 import io.millrace.broker.fetch.FetchAnswer;
 import io.millrace.broker.fetch.FetchQuery;
-import io.millrace.broker.fetch.FetchSession;
 import io.millrace.broker.fetch.Fetches;
+import io.millrace.broker.fetch.PendingFetch;
+import io.millrace.broker.fetch.ReadOrder;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.Origin;
 import io.millrace.broker.forward.Reading;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Readings(
         Fetches fetches,
+        ReadOrder order,
         Errors errors,
         Executor readers,
         Executor loop,
@@ -52,7 +54,7 @@ record Readings(
     }
 
     private Reading here(FetchRequest request) {
-        return new LocalReading(fetches.open(Callers.current(), query(request), loop));
+        return new LocalReading(fetches.open(Callers.current(), query(request), order, loop));
     }
 
     private FetchQuery query(FetchRequest request) {
@@ -116,9 +118,9 @@ record Readings(
 
     /** Reads partitions that this broker leads. */
     private final class LocalReading implements Reading {
-        private final FetchSession session;
+        private final PendingFetch session;
 
-        private LocalReading(FetchSession session) {
+        private LocalReading(PendingFetch session) {
             this.session = session;
         }
 

@@ -37,6 +37,7 @@ import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.tier.BlockPlan;
 import io.millrace.replication.state.tier.BlockPlans;
 import io.millrace.storage.PackId;
+import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.ShardLog;
 import io.millrace.storage.file.DiskFiles;
 import io.millrace.storage.index.ExtentRow;
@@ -48,6 +49,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +64,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -69,7 +72,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a fetch reads of the disk, and on which thread. */
-final class FetchSessionTest {
+final class PendingFetchTest {
     private static final UUID TOPIC = new UUID(1, 1);
     private static final int PARTITIONS = 100;
     private static final int VALUE_BYTES = 70_000;
@@ -82,11 +85,13 @@ final class FetchSessionTest {
     private final Queue<Runnable> loop = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> readers = new ConcurrentLinkedQueue<>();
     private final MemoryPartitionIndex index = new MemoryPartitionIndex();
+    private final AtomicLong indexViews = new AtomicLong();
+    private final ReadOrder order = new ReadOrder();
     private final ShardLog log;
     private final Shard shard;
     private final Fetches fetches;
 
-    FetchSessionTest(@TempDir Path directory) {
+    PendingFetchTest(@TempDir Path directory) {
         log = counting(ShardLogs.open(
                 directory.resolve("shard"),
                 LogConfig.DEFAULT,
@@ -95,7 +100,14 @@ final class FetchSessionTest {
                     throw new AssertionError(what, cause);
                 },
                 index.applied().logEnd()));
-        shard = new Shard(1, log, index, ShardConfig.DEFAULT, Time.system(), System::nanoTime, ShardListener.NONE);
+        shard = new Shard(
+                1,
+                log,
+                observed(PartitionIndex.class, index, "view", arguments -> indexViews.incrementAndGet()),
+                ShardConfig.DEFAULT,
+                Time.system(),
+                System::nanoTime,
+                ShardListener.NONE);
         shard.start(LocalReplicatedLog.open(log, shard.machine()));
         join(shard.execute(
                 new ShardCommand.CreatePartitions(IntStream.range(0, PARTITIONS)
@@ -147,7 +159,7 @@ final class FetchSessionTest {
     @Test
     void aLargeBatchIsReadOnAReaderThread() {
         append(0, 10);
-        append(0, FetchSession.MAX_LOOP_BYTES);
+        append(0, QueryReader.MAX_LOOP_BYTES);
         assertThat(nextOffset(onReader(fetch(1, null)))).isEqualTo(2);
     }
 
@@ -160,12 +172,12 @@ final class FetchSessionTest {
     void theOwnerOfAPartitionIsServedOnTheEventLoopUntilItIsFenced() {
         UUID group = fetches.groups.withoutMembers(Caller.BROKER.qualify("g"), deadline());
         append(0, 10);
-        FetchQuery.Fence fence = new FetchQuery.Fence("g", claim(group, new UUID(2, 1)));
+        FetchQuery.Fence fence = new FetchQuery.Fence("g", claim(0, group, new UUID(2, 1)));
         append(0, 10);
         assertThat(nextOffset(fetch(1, fence))).isEqualTo(2);
         assertThat(readers).isEmpty();
 
-        claim(group, new UUID(2, 2));
+        claim(0, group, new UUID(2, 2));
 
         assertThat(code(onReader(fetch(1, fence)))).isEqualTo(ErrorCode.FENCED);
         assertThat(code(onReader(fetch(2, fence)))).isEqualTo(ErrorCode.FENCED);
@@ -207,11 +219,12 @@ final class FetchSessionTest {
         List<FetchQuery.Part> parts = IntStream.range(0, 2)
                 .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
                 .toList();
-        FetchSession session = fetches.open(
+        PendingFetch session = fetches.open(
                 Caller.BROKER,
                 new FetchQuery(parts, 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED),
+                order,
                 loop::add);
-        CompletableFuture<FetchSession> readable = new CompletableFuture<>();
+        CompletableFuture<PendingFetch> readable = new CompletableFuture<>();
         session.start(() -> readable.complete(session));
         CompletableFuture<FetchResult> result = readable.thenCompose(same -> same.read(MAX_BYTES, read -> read));
 
@@ -265,8 +278,8 @@ final class FetchSessionTest {
         public void release(ExtentRow block) {}
     }
 
-    private long claim(UUID group, UUID member) {
-        int handle = Objects.requireNonNull(shard.partition(new PartitionId(TOPIC, 0)))
+    private long claim(int number, UUID group, UUID member) {
+        int handle = Objects.requireNonNull(shard.partition(new PartitionId(TOPIC, number)))
                 .handle();
         join(shard.execute(new ShardCommand.InitPosition(handle, group, 0), deadline()));
         return join(shard.execute(new ShardCommand.ClaimPosition(handle, group, member, 0), deadline()))
@@ -277,11 +290,12 @@ final class FetchSessionTest {
     /** Waits for records of the first partition, and reads them, as a front-end does. */
     private CompletableFuture<FetchResult> fetch(long offset, FetchQuery.@Nullable Fence fence) {
         FetchQuery.Part part = new FetchQuery.Part(null, "t", 0, offset, MAX_BYTES, fence);
-        FetchSession session = fetches.open(
+        PendingFetch session = fetches.open(
                 Caller.BROKER,
                 new FetchQuery(List.of(part), 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED),
+                order,
                 loop::add);
-        CompletableFuture<FetchSession> readable = new CompletableFuture<>();
+        CompletableFuture<PendingFetch> readable = new CompletableFuture<>();
         session.start(() -> readable.complete(session));
         return readable.thenCompose(same -> same.read(MAX_BYTES, result -> result));
     }
@@ -319,8 +333,8 @@ final class FetchSessionTest {
         List<FetchQuery.Part> parts = IntStream.range(0, PARTITIONS)
                 .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
                 .toList();
-        FetchSession session =
-                fetches.open(Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED), loop::add);
+        PendingFetch session = fetches.open(
+                Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED), order, loop::add);
 
         List<FetchAnswer> answers = join(onReader(session.read(Integer.MAX_VALUE, result -> result)))
                 .answers();
@@ -335,6 +349,34 @@ final class FetchSessionTest {
             assertThat(each.nextOffset()).isZero();
         });
         assertThat(bytesRead.get()).isLessThan(MAX_BYTES);
+    }
+
+    @Test
+    void aPartitionThatIsNotReadCostsNoLookupAndHasItsTurnLater() {
+        offloadFirstPartition().load.complete(true);
+        UUID group = fetches.groups.withoutMembers(Caller.BROKER.qualify("g"), deadline());
+        List<FetchQuery.Part> parts = new ArrayList<>();
+        for (int number = 1; number < 30; number++) {
+            append(number, VALUE_BYTES);
+            parts.add(new FetchQuery.Part(
+                    null, "t", number, 0, MAX_BYTES, new FetchQuery.Fence("g", claim(number, group, new UUID(2, 1)))));
+        }
+        for (int turn = 0; turn <= parts.size(); turn++) {
+            indexViews.set(0);
+            PendingFetch fetch = fetches.open(
+                    Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED), order, loop::add);
+            CompletableFuture<PendingFetch> readable = new CompletableFuture<>();
+            fetch.start(() -> readable.complete(fetch));
+            CompletableFuture<FetchResult> result = readable.thenCompose(same -> same.read(MAX_BYTES, read -> read));
+            run(readers);
+
+            assertThat(join(result).answers())
+                    .filteredOn(
+                            answer -> ((FetchAnswer.Records) answer).batches().hasRemaining())
+                    .extracting(FetchAnswer::part)
+                    .containsExactly(turn % parts.size());
+            assertThat(indexViews).hasValueLessThanOrEqualTo(6);
+        }
     }
 
     private void append(int number, int valueBytes) {
@@ -385,16 +427,21 @@ final class FetchSessionTest {
     }
 
     private ShardLog counting(ShardLog log) {
-        return (ShardLog) Proxy.newProxyInstance(
-                ShardLog.class.getClassLoader(), new Class<?>[] {ShardLog.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("read")) {
-                        bytesRead.addAndGet(((ByteBuffer) arguments[2]).remaining());
+        return observed(
+                ShardLog.class, log, "read", arguments -> bytesRead.addAndGet(((ByteBuffer) arguments[2]).remaining()));
+    }
+
+    private static <T> T observed(Class<T> type, T target, String name, Consumer<Object[]> onCall) {
+        return type.cast(Proxy.newProxyInstance(
+                type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                    if (method.getName().equals(name)) {
+                        onCall.accept(arguments);
                     }
                     try {
-                        return method.invoke(log, arguments);
+                        return method.invoke(target, arguments);
                     } catch (InvocationTargetException e) {
                         throw e.getCause();
                     }
-                });
+                }));
     }
 }

@@ -1,0 +1,130 @@
+package io.millrace.broker.fetch;
+
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.replication.Leadership;
+import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.apply.PartitionTable;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.Position;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the partitions of a caller's parts, and checks permissions, group ownership and offsets. Thread safe. */
+record PartChecks(Fetches fetches, Caller caller) {
+    /** Maximum time for which the search for an unknown group may block a reader's thread. */
+    private static final long GROUP_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    Place place(FetchQuery.Part part) {
+        Place place = fetches.partitions.place(caller, part.topicId(), part.topic(), part.partition());
+        caller.requireTopic(Operation.READ, place.topic().name());
+        if (part.fence() != null) {
+            caller.require(Operation.READ, Resource.group(part.fence().group()));
+        }
+        return place;
+    }
+
+    /** Returns the status without any check, and with records that have expired. Does not block. */
+    static PartitionStatus storedStatus(Place place) {
+        Partition stored = place.shard().table().get(place.id());
+        if (stored == null) {
+            throw PartitionTable.unknown(place.id()).asException();
+        }
+        return PartitionTable.status(stored);
+    }
+
+    /** As {@link #checkedStatus}, but null unless memory shows that the checks pass. Does not block. */
+    @Nullable
+    PartitionStatus statusInMemory(FetchQuery.Part part, Place place) {
+        FetchQuery.Fence fence = part.fence();
+        if (fence != null) {
+            UUID group = fetches.groups.cachedId(caller.qualify(fence.group()));
+            if (group == null || !place.shard().confirmsOwner(place.id(), group, fence.ownerEpoch())) {
+                return null;
+            }
+        }
+        PartitionStatus status = place.shard().partitionInMemory(place.id());
+        return status != null && isWithin(part, status) && !mayBeTruncated(part, status) ? status : null;
+    }
+
+    /** Returns the status of a part that is not read. It uses the index only to report an offset out of range. */
+    @Nullable
+    PartitionStatus unreadStatus(FetchQuery.Part part, Place place, boolean mayBlock) {
+        PartitionStatus known = place.shard().partitionInMemory(place.id());
+        Partition stored = known == null ? place.shard().table().get(place.id()) : null;
+        PartitionStatus status = stored == null ? known : PartitionTable.status(stored);
+        if (status != null && isWithin(part, status)) {
+            return status;
+        }
+        return mayBlock ? checkedStatus(part, place) : null;
+    }
+
+    /** A consumer that has read a batch of the partition's newest epoch has the same log up to there. */
+    private static boolean mayBeTruncated(FetchQuery.Part part, PartitionStatus status) {
+        return part.lastEpoch() >= 0 && (part.lastEpoch() < status.leaderEpoch() || part.offset() > status.logEnd());
+    }
+
+    /** Only the leader of a later epoch knows where an epoch ends. A former leader may just lack the newest records. */
+    private static void checkNotTruncated(FetchQuery.Part part, Place place) {
+        Leadership leadership = place.shard().leadership();
+        Partition stored = place.shard().table().get(place.id());
+        if (stored == null || !leadership.leading() || part.lastEpoch() >= stored.leaderEpochIn(leadership.term())) {
+            return;
+        }
+        long end = OffsetRange.endOfEpoch(part.lastEpoch(), place.shard().epochs(place.id()), stored);
+        if (part.offset() > end) {
+            throw OffsetRange.truncated(place, end, part.offset(), place.status())
+                    .asException();
+        }
+    }
+
+    private static boolean isWithin(FetchQuery.Part part, PartitionStatus status) {
+        return part.offset() >= status.logStart() && part.offset() <= status.logEnd();
+    }
+
+    PartitionStatus checkedStatus(FetchQuery.Part part, Place place) {
+        PartitionStatus status = place.status();
+        FetchQuery.Fence fence = part.fence();
+        if (fence != null) {
+            checkFence(place, fence);
+        }
+        if (mayBeTruncated(part, status)) {
+            checkNotTruncated(part, place);
+        }
+        if (!isWithin(part, status)) {
+            throw OffsetRange.fault(place, part.offset(), status).asException();
+        }
+        return status;
+    }
+
+    private void checkFence(Place place, FetchQuery.Fence fence) {
+        UUID group = fetches.groups.id(caller.qualify(fence.group()), fetches.nanos.getAsLong() + GROUP_NANOS);
+        Position position = place.shard().groups().position(place.id(), group);
+        if (position == null) {
+            fetches.groups.forget(caller.qualify(fence.group()));
+            throw Faults.failed(
+                    ErrorCode.POSITION_NOT_READY,
+                    place.resource(),
+                    "The group " + fence.group() + " has not claimed this partition.");
+        }
+        if (position.ownerEpoch() != fence.ownerEpoch()) {
+            throw Faults.failed(
+                    ErrorCode.FENCED,
+                    place.resource(),
+                    "This consumer is fenced: the partition has been claimed with owner epoch "
+                            + position.ownerEpoch() + " in group " + fence.group()
+                            + ", but this consumer has epoch " + fence.ownerEpoch() + ".",
+                    new Fault.Owner(
+                            position.ownerEpoch(),
+                            position.owner() == null
+                                    ? ""
+                                    : position.owner().toString().replace("-", "")));
+        }
+    }
+}

@@ -1,0 +1,42 @@
+package io.millrace.broker.fetch;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Remembers where the full responses of one client ended, so that its next fetch begins there. No partition starves, even
+ * if the client always lists them in the same order. Thread safe.
+ */
+public final class ReadOrder {
+    /** A client may have this many fetches of different partitions in flight. */
+    private static final int MAX_STOPS = 16;
+
+    @GuardedBy("this")
+    private final Deque<FetchQuery.Part> stops = new ArrayDeque<>();
+
+    /** Returns the index of the part to read first. */
+    synchronized int first(List<FetchQuery.Part> parts) {
+        for (FetchQuery.Part stop : stops) {
+            for (int i = 0; i < parts.size(); i++) {
+                if (stop.hasPartitionOf(parts.get(i))) {
+                    return i;
+                }
+            }
+        }
+        return 0;
+    }
+
+    /** @param unread the first part for which the response had no room; null if it had room for all */
+    synchronized void advance(List<FetchQuery.Part> parts, FetchQuery.@Nullable Part unread) {
+        stops.removeIf(stop -> parts.stream().anyMatch(stop::hasPartitionOf));
+        if (unread != null) {
+            if (stops.size() == MAX_STOPS) {
+                stops.remove();
+            }
+            stops.add(unread);
+        }
+    }
+}
