@@ -1,6 +1,7 @@
 package io.millrace.storage;
 
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /** Reads the stored bytes of extents. Thread safe. */
 public interface ExtentSource {
@@ -15,4 +16,9 @@ public interface ExtentSource {
 
     /** Reads a flushed extent like {@link #read}, but always from the disk and never from memory. */
     void readStored(Extent extent, int offset, ByteBuffer target);
+
+    /** As {@link #read}, for ranges that are ordered by file and position. */
+    default void readAll(List<ExtentReads.Piece> pieces) {
+        pieces.forEach(piece -> piece.readFrom(this));
+    }
 }

@@ -57,6 +57,13 @@ public interface FrameLog extends ExtentSource {
     @Nullable
     LentBytes lend(Extent extent);
 
+    /** Returns whether the tail holds all of an extent. */
+    default boolean isInMemory(Extent extent) {
+        try (LentBytes lent = lend(extent)) {
+            return lent != null;
+        }
+    }
+
     /** Copies an extent if the tail holds all of it, and returns whether it did. Never reads a file. */
     default boolean copyFromMemory(Extent extent, ByteBuffer target) {
         try (LentBytes lent = lend(extent)) {

@@ -61,6 +61,9 @@ public interface SegmentMaintenance {
     /** The size at which a file is sealed. */
     long segmentBytes();
 
+    /** Reads a range of a file into the page cache, ahead of many small reads. Fails as {@link ExtentSource#read} does. */
+    void preload(Extent range);
+
     /**
      * Returns the free bytes of the file system for this log. A {@link FrameLog#flush} without free space is fatal, so reject
      * appends before that.

@@ -19,7 +19,11 @@ public final class BatchValidator {
      * @throws InvalidBatchException INVALID_BATCH, UNSUPPORTED_BATCH_FORMAT or CORRUPT_BATCH
      */
     public static BatchHeader verify(ByteBuffer buffer, int position) {
-        BatchHeader header = BatchHeader.read(buffer, position);
+        return verify(buffer, position, BatchHeader.read(buffer, position));
+    }
+
+    /** As {@link #verify(ByteBuffer, int)}, for a batch that is in the buffer, and whose header was read from there. */
+    public static BatchHeader verify(ByteBuffer buffer, int position, BatchHeader header) {
         int crc = BatchLayout.crcOf(buffer, position, header.sizeInBytes());
         if (crc != header.crc()) {
             throw new InvalidBatchException(

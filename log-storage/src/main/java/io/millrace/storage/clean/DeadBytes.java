@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,7 @@ public final class DeadBytes {
 
     private final SegmentMaintenance log;
     private final PartitionIndex index;
+    private final AtomicLong orders = new AtomicLong();
     private volatile @Nullable Order order;
     private volatile long carriedOut = -1;
 
@@ -64,6 +66,7 @@ public final class DeadBytes {
      * that the active one can be removed too.
      */
     public void order(Rows rows, long raftIndex) {
+        orders.incrementAndGet();
         Order given = new Order(raftIndex, log.endFile());
         rows.put(Family.META, KEY, encode(given));
         order = given;
@@ -74,6 +77,11 @@ public final class DeadBytes {
      */
     public long carriedOut() {
         return carriedOut;
+    }
+
+    /** Returns the number of orders since the start of this process. */
+    long orders() {
+        return orders.get();
     }
 
     /** Returns whether there is an order that is not completed. */

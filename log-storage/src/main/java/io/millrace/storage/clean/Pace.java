@@ -11,4 +11,9 @@ public interface Pace {
      * @return false: the caller must stop its work
      */
     boolean take(int bytes);
+
+    /** Returns the pace for regrouping, which must keep up with the writes. */
+    default Pace forRegrouping() {
+        return this;
+    }
 }

@@ -5,6 +5,7 @@ import io.millrace.storage.index.ExtentRow;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,13 +27,21 @@ final class Regrouping {
      */
     static final int MIN_RUN_BYTES = 16 << 10;
 
-    /** Minimum files of a group. With fewer files, the runs of a partition would hardly become longer. */
+    /** A group is complete when it has this many bytes for each partition of the shard. Usually one file has them. */
+    static final int PARTITION_BYTES = 128 << 10;
+
+    /** Minimum files of a group that has fewer bytes than that. */
     static final int MIN_FILES = 4;
 
     static final int MAX_FILES = 8;
 
+    private final IntSupplier partitions;
     private Set<Integer> files = Set.of();
     private @Nullable ExtentRow last;
+
+    Regrouping(IntSupplier partitions) {
+        this.partitions = partitions;
+    }
 
     static boolean isScattered(Candidate candidate) {
         return candidate.runs() > 0 && candidate.bytes() / candidate.runs() < MIN_RUN_BYTES;
@@ -53,19 +62,31 @@ final class Regrouping {
      */
     Set<Integer> next(List<Candidate> candidates, long room) {
         List<Candidate> group = files.isEmpty()
-                ? candidates.stream()
-                        .filter(Regrouping::isScattered)
-                        .sorted(Comparator.comparingInt(Candidate::file))
-                        .limit(MAX_FILES)
-                        .toList()
+                ? newGroup(candidates)
                 : candidates.stream()
                         .filter(candidate -> files.contains(candidate.file()))
                         .toList();
         boolean isRoom = group.stream().mapToLong(Candidate::liveBytes).sum() <= room;
-        if (files.isEmpty() && isRoom && group.size() >= MIN_FILES) {
+        if (files.isEmpty() && isRoom) {
             files = group.stream().map(Candidate::file).collect(Collectors.toUnmodifiableSet());
         }
         return isRoom ? files : Set.of();
+    }
+
+    private List<Candidate> newGroup(List<Candidate> candidates) {
+        List<Candidate> oldest = candidates.stream()
+                .filter(Regrouping::isScattered)
+                .sorted(Comparator.comparingInt(Candidate::file))
+                .limit(MAX_FILES)
+                .toList();
+        long missing = (long) partitions.getAsInt() * PARTITION_BYTES;
+        for (int i = 0; i < oldest.size(); i++) {
+            missing -= oldest.get(i).liveBytes();
+            if (missing <= 0) {
+                return oldest.subList(0, i + 1);
+            }
+        }
+        return oldest.size() >= MIN_FILES ? oldest : List.of();
     }
 
     /** Returns whether these files are the current group. */

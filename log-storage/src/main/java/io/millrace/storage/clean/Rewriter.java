@@ -4,7 +4,6 @@ import io.millrace.storage.AppliedMark;
 import io.millrace.storage.Extent;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
-import io.millrace.storage.SegmentMaintenance;
 import io.millrace.storage.SegmentMaintenance.MovedExtents;
 import io.millrace.storage.SegmentMaintenance.SegmentInfo;
 import io.millrace.storage.ShardLog;
@@ -15,13 +14,14 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import io.millrace.storage.index.FileRow;
 import io.millrace.storage.index.FileRows;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * <p>An extent that is damaged or unreadable is not moved, and its file is kept. A copy would get a valid checksum and
  * hide the damage. The other extents of the file are moved. The rewriter retries such a file after the next start.
  *
- * <p>Memory: the rows of {@link #MAX_EXTENTS} extents, the largest extent, and a buffer of 1 MiB. One thread at a time
+ * <p>Memory: the rows of {@link #MAX_EXTENTS} extents, the largest extent, and buffers of 5 MiB. One thread at a time
  * calls {@link #rewrite}; any thread may read the metrics.
  */
 public final class Rewriter {
@@ -57,12 +57,15 @@ public final class Rewriter {
     /** Upper estimate for the frame headers, the file header and the footer. */
     private static final long OVERHEAD_BYTES = MAX_EXTENTS * 128L + (64 << 10);
 
-    private final SegmentMaintenance log;
+    private static final int PRELOAD_STEP_BYTES = 16 << 20;
+
+    private final ShardLog log;
     private final PartitionIndex index;
-    private final SoundReads reads;
+    private final Function<Rows, ExtentCheck> checks;
     private final Relocation relocation;
     private final DeadBytes dead;
-    private final Regrouping regrouping = new Regrouping();
+    private final Regrouping regrouping;
+    private final ExtentSearch search = new ExtentSearch();
     private final Set<Integer> damaged = new HashSet<>();
 
     private volatile long movedBytes;
@@ -71,12 +74,22 @@ public final class Rewriter {
     private volatile int scatteredFiles;
     private volatile int damagedFiles;
 
-    /** @param dead reports which files must be removed in any case */
+    /**
+     * @param checks returns the check for extents that were found in a view
+     * @param dead reports which files must be removed in any case
+     * @param partitions returns the number of partitions in the shard
+     */
     public Rewriter(
-            SegmentMaintenance log, PartitionIndex index, SoundReads reads, RowChanges changes, DeadBytes dead) {
+            ShardLog log,
+            PartitionIndex index,
+            Function<Rows, ExtentCheck> checks,
+            RowChanges changes,
+            DeadBytes dead,
+            IntSupplier partitions) {
         this.log = log;
         this.index = index;
-        this.reads = reads;
+        this.checks = checks;
+        this.regrouping = new Regrouping(partitions);
         this.relocation = new Relocation(log, changes);
         this.dead = dead;
     }
@@ -92,32 +105,51 @@ public final class Rewriter {
     public boolean rewrite(long floor, long reserveBytes, Pace pace) {
         // Read before the view is taken, so that the view has all rows of each file that counts as sealed.
         List<SegmentInfo> segments = log.segments();
+        long erasures = dead.orders();
         try (PartitionIndex.View view = index.view()) {
-            List<FileRow> files = FileRows.all(view);
-            List<Candidate> candidates = candidates(segments, files, floor);
-            scatteredFiles =
-                    (int) candidates.stream().filter(Regrouping::isScattered).count();
+            Pass pass = new Pass(view, FileRows.all(view), erasures);
+            List<Candidate> candidates = candidates(segments, pass.files(), floor);
+            List<Candidate> scattered =
+                    candidates.stream().filter(Regrouping::isScattered).toList();
+            scatteredFiles = scattered.size();
             // The free space is queried only if there are candidates.
             long room = candidates.isEmpty() ? 0 : log.usableBytes() - reserveBytes - OVERHEAD_BYTES;
             Set<Integer> dying =
                     RewritePolicy.choose(regrouping.others(candidates), Math.min(log.segmentBytes(), room));
             if (!dying.isEmpty()) {
-                List<ExtentRow> extents = ExtentRows.inFiles(view, dying, null, MAX_EXTENTS, log.segmentBytes());
+                List<ExtentRow> extents = search.find(view, dying, null, MAX_EXTENTS, log.segmentBytes());
                 if (extents.isEmpty()) {
                     leaveEmpty(dying);
                     return false;
                 }
-                return move(view, files, dying, extents, pace);
+                return move(pass, dying, extents, pace);
             }
-            Set<Integer> scattered = regrouping.next(candidates, room);
-            return !scattered.isEmpty() && regroup(view, files, scattered, pace);
+            Set<Integer> group = regrouping.next(candidates, room);
+            if (regrouping.last() == null) {
+                scattered.stream().filter(file -> group.contains(file.file())).forEach(file -> preload(file, pace));
+            }
+            return !group.isEmpty() && regroup(pass, group, pace.forRegrouping());
+        }
+    }
+
+    /** @param erasures {@link DeadBytes#orders} before the view was taken */
+    private record Pass(Rows view, List<FileRow> files, long erasures) {}
+
+    /** Reads a scattered file in order. The reads of its extents would load it from the disk page by page. */
+    private void preload(Candidate file, Pace pace) {
+        try {
+            for (int at = 0; at < file.bytes() && pace.take(0); at += PRELOAD_STEP_BYTES) {
+                log.preload(new Extent(file.file(), at, (int) Math.min(PRELOAD_STEP_BYTES, file.bytes() - at)));
+            }
+        } catch (StorageException e) {
+            // The reads of the extents report what cannot be read.
         }
     }
 
     /** Moves the next part of a group of scattered files. */
-    private boolean regroup(Rows view, List<FileRow> files, Set<Integer> scattered, Pace pace) {
+    private boolean regroup(Pass pass, Set<Integer> scattered, Pace pace) {
         ExtentRow last = regrouping.last();
-        List<ExtentRow> extents = ExtentRows.inFiles(view, scattered, last, MAX_EXTENTS, log.segmentBytes());
+        List<ExtentRow> extents = search.find(pass.view(), scattered, last, MAX_EXTENTS, log.segmentBytes());
         if (extents.isEmpty()) {
             regrouping.end();
             if (last == null) {
@@ -125,7 +157,7 @@ public final class Rewriter {
             }
             return last != null;
         }
-        if (!move(view, files, scattered, extents, pace)
+        if (!move(pass, scattered, extents, pace)
                 && !extents.stream().allMatch(extent -> damaged.contains(extent.file()))) {
             return false;
         }
@@ -133,15 +165,16 @@ public final class Rewriter {
         return true;
     }
 
-    /** @return false: the pace stopped the move, or no extent could be moved */
+    /** @return false: the pace or an erasure stopped the move, or no extent could be moved */
     @SuppressWarnings("NonAtomicVolatileUpdate") // single writer
-    private boolean move(Rows view, List<FileRow> files, Set<Integer> sources, List<ExtentRow> extents, Pace pace) {
-        try (MovedExtents target = relocation.begin(files)) {
-            List<Move> moves = copy(view, extents, target, pace);
-            if (moves.isEmpty()) {
+    private boolean move(Pass pass, Set<Integer> sources, List<ExtentRow> extents, Pace pace) {
+        try (MovedExtents target = relocation.begin(pass.files())) {
+            List<Move> moves =
+                    new ExtentCopier(log, checks.apply(pass.view()), target, this::leaveDamaged).copy(extents, pace);
+            if (moves.isEmpty() || mayHaveErased(pass, moves)) {
                 return false;
             }
-            relocation.finish(target, moves, files, sources);
+            relocation.finish(target, moves, pass.files(), sources);
             boolean isRegrouped = regrouping.empties(sources);
             movedBytes += target.payloadBytes();
             regroupedBytes += isRegrouped ? target.payloadBytes() : 0;
@@ -185,35 +218,19 @@ public final class Rewriter {
         return candidates;
     }
 
-    /** Copies the sound extents. Returns an empty list if the pace stops the rewrite. */
-    private List<Move> copy(Rows view, List<ExtentRow> extents, MovedExtents target, Pace pace) {
-        List<Move> moves = new ArrayList<>(extents.size());
-        ByteBuffer buffer = ByteBuffer.allocate(0);
-        for (ExtentRow extent : extents) {
-            int length = extent.liveBytes();
-            if (!pace.take(length)) {
-                return List.of();
-            }
-            if (buffer.capacity() < length) {
-                buffer = ByteBuffer.allocate(length);
-            }
-            buffer.clear().limit(length);
-            try {
-                if (reads.read(view, extent, buffer)) {
-                    Extent copy = target.copy(extent.partition(), extent.baseOffset(), buffer.position(0));
-                    moves.add(new Move(extent, copy));
-                } else {
-                    LOG.warn("Cannot reclaim a segment file because it contains corrupt records: {}", extent);
-                    leaveAlone(Set.of(extent.file()));
-                }
-            } catch (StorageException e) {
-                if (e.kind() != StorageException.Kind.GONE) {
-                    throw e;
-                }
-                // The extent was deleted after the view was taken, and so were all others of its file.
-            }
+    /** Returns whether the copies may include erased records. An erasure does not cover a file that was begun after it. */
+    private boolean mayHaveErased(Pass pass, List<Move> moves) {
+        if (dead.orders() == pass.erasures()) {
+            return false;
         }
-        return moves;
+        try (PartitionIndex.View now = index.view()) {
+            return !moves.stream().allMatch(move -> ExtentRows.isUnchanged(now, move.seen()));
+        }
+    }
+
+    private void leaveDamaged(ExtentRow extent) {
+        LOG.warn("Cannot reclaim a segment file because it contains corrupt records: {}", extent);
+        leaveAlone(Set.of(extent.file()));
     }
 
     private void leaveAlone(Set<Integer> files) {

@@ -18,6 +18,9 @@ public interface FileOps {
      */
     int ALIGNMENT = 4096;
 
+    /** A read of at least this length may bypass the page cache. A shorter one never does. */
+    int LONG_READ_BYTES = 128 << 10;
+
     /** The access mode of a file. */
     enum Access {
         /**

@@ -17,11 +17,8 @@ import org.jspecify.annotations.Nullable;
  * that all consumers that replay the same records share it. A consumer that reads everything once evicts nothing.
  */
 final class ReplayFile implements LogFile {
-    /** Granularity at which the file records what was read before. */
-    private static final int PIECE_BYTES = 64 << 10;
-
-    /** Minimum length of a direct read. Such a read contains a whole piece at any alignment. */
-    private static final int LONG_BYTES = 2 * PIECE_BYTES;
+    /** Granularity at which the file records what was read before. A long read contains a whole piece at any alignment. */
+    private static final int PIECE_BYTES = FileOps.LONG_READ_BYTES / 2;
 
     private final Path file;
     private final OpenOption direct;
@@ -52,7 +49,7 @@ final class ReplayFile implements LogFile {
 
     @Override
     public int read(ByteBuffer target, long position) throws IOException {
-        int count = target.remaining() >= LONG_BYTES && isFirstTime(position, target.remaining())
+        int count = target.remaining() >= FileOps.LONG_READ_BYTES && isFirstTime(position, target.remaining())
                 ? readAround(target, position)
                 : 0;
         // The buffered read returns the missing bytes, or reports the error.

@@ -10,7 +10,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -49,8 +48,7 @@ public final class ExtentRows {
      * @return whether the row was updated
      */
     public static boolean move(Rows rows, ExtentRow seen, Extent copy) {
-        byte[] now = rows.get(Family.EXTENTS, seen.key());
-        if (now == null || !ExtentRow.of(seen.key(), now).equals(seen)) {
+        if (!isUnchanged(rows, seen)) {
             return false;
         }
         if (copy.length() != seen.liveBytes()) {
@@ -106,26 +104,20 @@ public final class ExtentRows {
         return found;
     }
 
-    /**
-     * Returns the extents in some files, ordered by partition and offset. It stops at {@code limit} extents, or when
-     * they have {@code maxBytes}. It reads every row up to the last extent found.
-     *
-     * @param behind start after this extent; null: start at the first one
-     */
-    public static List<ExtentRow> inFiles(
-            Rows rows, Set<Integer> files, @Nullable ExtentRow behind, int limit, long maxBytes) {
-        List<ExtentRow> found = new ArrayList<>();
-        long[] bytes = new long[1];
-        byte[] from = behind == null ? new byte[0] : ExtentRow.key(behind.partition(), behind.baseOffset() + 1);
-        rows.scan(Family.EXTENTS, from, ABOVE_ALL, (key, value) -> {
-            ExtentRow extent = ExtentRow.of(key, value);
-            if (files.contains(extent.file())) {
-                found.add(extent);
-                bytes[0] += extent.liveBytes();
-            }
-            return found.size() < limit && bytes[0] < maxBytes;
+    /** Returns the lowest partition with an extent, above {@code previous} if that is given; null if there is none. */
+    public static @Nullable Integer nextPartition(Rows rows, @Nullable Integer previous) {
+        Integer[] found = new Integer[1];
+        rows.scan(Family.EXTENTS, previous == null ? new byte[0] : end(previous), ABOVE_ALL, (key, value) -> {
+            found[0] = ExtentRow.of(key, value).partition();
+            return false;
         });
-        return found;
+        return found[0];
+    }
+
+    /** Returns whether an extent still has this row. */
+    public static boolean isUnchanged(Rows rows, ExtentRow seen) {
+        byte[] now = rows.get(Family.EXTENTS, seen.key());
+        return now != null && ExtentRow.of(seen.key(), now).equals(seen);
     }
 
     /** Returns whether an extent ends after the end of its sealed segment file. It may read every row. */

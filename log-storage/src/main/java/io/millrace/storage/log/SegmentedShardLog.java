@@ -5,6 +5,7 @@ import static io.millrace.storage.StorageException.Kind.GONE;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.storage.Extent;
+import io.millrace.storage.ExtentReads;
 import io.millrace.storage.LentBytes;
 import io.millrace.storage.LogPosition;
 import io.millrace.storage.ShardLog;
@@ -155,6 +156,16 @@ public final class SegmentedShardLog implements ShardLog {
         } finally {
             target.limit(limit);
         }
+    }
+
+    @Override
+    public void readAll(List<ExtentReads.Piece> pieces) {
+        new JoinedReads(this).read(pieces);
+    }
+
+    @Override
+    public void preload(Extent range) {
+        new JoinedReads(this).preload(range);
     }
 
     @Override

@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class RegroupingTest {
-    private final Regrouping regrouping = new Regrouping();
+    private final Regrouping regrouping = new Regrouping(() -> 10_000);
 
     private static Candidate file(int number, long runs) {
         return new Candidate(number, 1 << 20, 900_000, false, runs);
@@ -48,5 +48,15 @@ class RegroupingTest {
         assertThat(regrouping.next(scattered(0, 8), 8 * 900_000)).hasSize(8);
         assertThat(regrouping.next(scattered(0, 8), 1_000_000)).isEmpty();
         assertThat(regrouping.next(scattered(7, 8), 1_000_000)).hasSize(8);
+    }
+
+    @Test
+    void aGroupHasOnlyAsManyFilesAsItsPartitionsNeed() {
+        assertThat(new Regrouping(() -> 6).next(scattered(5, 6), Long.MAX_VALUE))
+                .containsExactly(5);
+        assertThat(new Regrouping(() -> 12).next(scattered(5, 6), Long.MAX_VALUE))
+                .isEmpty();
+        assertThat(new Regrouping(() -> 12).next(scattered(5, 20), Long.MAX_VALUE))
+                .containsExactlyInAnyOrder(5, 6);
     }
 }

@@ -10,7 +10,6 @@ import io.millrace.storage.PartitionIndex.Transaction;
 import io.millrace.storage.PartitionIndex.View;
 import io.millrace.storage.Rows;
 import io.millrace.storage.SegmentMaintenance.SegmentInfo;
-import io.millrace.storage.StorageException;
 import io.millrace.storage.file.FaultyFileOps;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
@@ -52,6 +51,7 @@ final class RewriteRig {
     MemoryPartitionIndex index = new MemoryPartitionIndex();
     SegmentedShardLog log;
     DeadFileCleaner cleaner;
+    private DeadBytes dead;
     Rewriter rewriter;
     private long floor;
 
@@ -78,18 +78,15 @@ final class RewriteRig {
                 index.liveBytes().keySet(),
                 bytes -> {});
         cleaner = new DeadFileCleaner(log, index);
-        rewriter = new Rewriter(log, index, this::isSound, this::amend, new DeadBytes(log, index));
+        dead = new DeadBytes(log, index);
+        rewriter = new Rewriter(log, index, rows -> this::isSound, this::amend, dead, model::size);
     }
 
-    private boolean isSound(Rows rows, ExtentRow extent, ByteBuffer target) {
-        try {
-            log.read(extent.extent(), 0, target);
-        } catch (StorageException e) {
-            if (e.kind() == StorageException.Kind.IO || e.kind() == StorageException.Kind.CORRUPT) {
-                return false;
-            }
-            throw e;
-        }
+    void orderErasure() {
+        amend(rows -> dead.order(rows, raftLog.size() - 1));
+    }
+
+    private boolean isSound(ExtentRow extent, ByteBuffer target) {
         CRC32C crc = new CRC32C();
         crc.update(target.slice(4, extent.length() - 4));
         return (int) crc.getValue() == target.getInt(0);

@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -392,5 +393,23 @@ class RewriterTest {
         long bytes = rig.settle(chance);
         assertThat(regrouped + rig.rewriter.regroupedBytes()).isPositive();
         assertThat(bytes).isLessThan(rig.liveBytes() * 10 / 6 + 6 * SEGMENT_BYTES);
+    }
+
+    @Test
+    void aCopyOfRecordsThatWereErasedMeanwhileIsDiscarded() {
+        RewriteRig rig = interleaved();
+        AtomicBoolean isErased = new AtomicBoolean();
+
+        boolean moved = rig.rewriter.rewrite(Long.MAX_VALUE, 0, bytes -> {
+            if (!isErased.getAndSet(true)) {
+                rig.drop(KEPT);
+                rig.orderErasure();
+            }
+            return true;
+        });
+
+        assertThat(isErased).isTrue();
+        assertThat(moved).isFalse();
+        assertThat(rig.files()).noneMatch(ShardLog::isMoved);
     }
 }

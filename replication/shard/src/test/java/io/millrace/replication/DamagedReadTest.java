@@ -12,6 +12,7 @@ import io.millrace.replication.local.LocalReplicatedLog.Hook;
 import io.millrace.storage.Extent;
 import io.millrace.storage.ShardLog;
 import io.millrace.testing.Seeds;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -123,6 +124,9 @@ class DamagedReadTest {
             return (ShardLog) Proxy.newProxyInstance(
                     ShardLog.class.getClassLoader(), new Class<?>[] {ShardLog.class}, (proxy, method, arguments) -> {
                         try {
+                            if (method.isDefault()) {
+                                return InvocationHandler.invokeDefault(proxy, method, arguments);
+                            }
                             if (method.getName().startsWith("read")) {
                                 read((Extent) arguments[0], (int) arguments[1], (ByteBuffer) arguments[2]);
                                 return null;

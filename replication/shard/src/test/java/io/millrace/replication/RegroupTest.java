@@ -3,6 +3,7 @@ package io.millrace.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.record.LogRecord;
+import io.millrace.replication.read.PlannedRead;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.storage.clean.Pace;
 import io.millrace.storage.file.DiskFiles;
@@ -15,8 +16,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,6 +83,37 @@ class RegroupTest {
                     before.readsPerMegabyte(),
                     after.megabytesPerSecond(),
                     after.readsPerMegabyte());
+        }
+    }
+
+    @Test
+    void interleavedPartitionsAreLoadedTogetherInFewReads(@TempDir Path directory) {
+        PartitionId[] all = IntStream.range(0, 100)
+                .mapToObj(i -> new PartitionId(ShardRig.TOPIC, i))
+                .toArray(PartitionId[]::new);
+        try (ShardRig rig = new ShardRig(directory, 64 * MIB, counting(DiskFiles.buffered())).withPartitions(all)) {
+            for (int round = 0; round < ROUNDS; round++) {
+                Stream.of(all)
+                        .map(id -> rig.append(id, TestBatches.ofBytes(RECORD_BYTES)))
+                        .toList()
+                        .forEach(ShardRig::get);
+            }
+            long start = reads.get();
+            List<ByteBuffer> alone = Stream.of(all)
+                    .map(id -> rig.shard.read(id, 0, MIB).batches())
+                    .toList();
+            long separateReads = reads.getAndSet(0) - start;
+
+            List<PlannedRead> planned = Stream.of(all)
+                    .map(id -> Objects.requireNonNull(
+                            rig.shard.plan(id, 0, MIB, Isolation.STORED, ByteBuffer::allocateDirect)))
+                    .toList();
+            PlannedRead.load(planned);
+
+            assertThat(planned.stream()
+                            .map(read -> Objects.requireNonNull(read.finish()).batches()))
+                    .isEqualTo(alone);
+            assertThat(reads.get()).isPositive().isLessThan(separateReads / 10);
         }
     }
 

@@ -70,6 +70,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
     private final Tenures tenures;
     private final NewestExtents newest = new NewestExtents();
     private final OwnerEpochs owners = new OwnerEpochs();
+    private final ExtentRemovals removals = new ExtentRemovals();
     private final EntrySequence appliedEntries = new EntrySequence();
     private final ChecksumSnapshots sums = new ChecksumSnapshots();
     private final SnapshotViews snapshots;
@@ -131,6 +132,10 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
 
     public OwnerEpochs owners() {
         return owners;
+    }
+
+    public ExtentRemovals removals() {
+        return removals;
     }
 
     public EntrySequence appliedEntries() {
@@ -219,7 +224,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
 
     /** Begins a transaction. Every write to the index goes through here, so the rows in memory cannot be outdated. */
     private PartitionIndex.Transaction begin() {
-        return new ObservedTransaction(index.begin(), newest, owners);
+        return new ObservedTransaction(index.begin(), newest, owners, removals);
     }
 
     private void reportDeaths(List<ShardCommand<?>> commands, List<CommandResult> results) {

@@ -158,21 +158,30 @@ public final class ExtentReader {
      * @throws DamageException if the first batch is damaged; a later damaged batch ends the read before it
      */
     public Place read(Place from, ByteBuffer target) throws DamageException {
+        fill(from, target.duplicate(), Math.min(target.remaining(), row.length() - from.position()));
+        return verify(from, target);
+    }
+
+    /** As {@link #read}, for a target that already has the bytes after its position. */
+    public Place verify(Place from, ByteBuffer target) throws DamageException {
         int start = target.position();
         int length = Math.min(target.remaining(), row.length() - from.position());
         Place place = from;
         int at = start;
         try {
-            fill(from, target, length);
             int end = start + length;
-            ByteBuffer readable = target.duplicate().limit(end);
             while (end - at >= BatchHeader.SIZE) {
-                if (header(readable, at, place).sizeInBytes() > end - at) {
+                BatchHeader header = header(target, at, place);
+                if (header.sizeInBytes() > end - at) {
                     // The end of the target cuts this batch. If the end of the extent cut it, the header check would
                     // report damage.
                     break;
                 }
-                BatchHeader header = verified(readable, at, place);
+                try {
+                    BatchValidator.verify(target, at, header);
+                } catch (InvalidBatchException e) {
+                    throw damaged(place, String.valueOf(e.getMessage()));
+                }
                 at += header.sizeInBytes();
                 place = after(place, header);
             }

@@ -1,28 +1,37 @@
 package io.millrace.replication.extent;
 
-import io.millrace.replication.extent.ExtentReader.DamageException;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.row.EpochRow;
-import io.millrace.storage.ExtentSource;
 import io.millrace.storage.Rows;
-import io.millrace.storage.clean.SoundReads;
+import io.millrace.storage.clean.ExtentCheck;
 import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
-/** Reads whole extents with every check that a consumer's read makes, for a copy. Used by one thread at a time. */
-public record SoundExtents(ExtentSource source) implements SoundReads {
+/** Verifies whole extents for a copy, with every check that a consumer's read makes. Not thread safe. */
+public final class SoundExtents implements ExtentCheck {
+    private final Rows rows;
+    private final Map<Integer, List<EpochStart>> epochs = new HashMap<>();
+
+    /** @param rows the view in which the extents were found */
+    public SoundExtents(Rows rows) {
+        this.rows = rows;
+    }
+
     @Override
-    public boolean read(Rows rows, ExtentRow extent, ByteBuffer target) {
+    public boolean isSound(ExtentRow extent, ByteBuffer bytes) {
         if (extent.factsLength() != 0) {
             return false; // this version cannot verify them
         }
-        List<EpochStart> epochs = EpochRow.all(rows, extent.partition());
-        ExtentReader reader = new ExtentReader(source, extent, epochs);
+        ExtentReader reader = new ExtentReader(
+                ExtentReader.Bytes.of(bytes),
+                extent,
+                epochs.computeIfAbsent(extent.partition(), partition -> EpochRow.all(rows, partition)));
         try {
-            reader.readAll(target);
-            return true;
-        } catch (DamageException e) {
+            return reader.isEnd(reader.verify(reader.start(), bytes.duplicate()));
+        } catch (ExtentReader.DamageException e) {
             return false;
         }
     }

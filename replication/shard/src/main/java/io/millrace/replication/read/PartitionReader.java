@@ -18,9 +18,9 @@ import io.millrace.replication.extent.Decompression;
 import io.millrace.replication.extent.ExtentReader;
 import io.millrace.replication.extent.ExtentReader.DamageException;
 import io.millrace.replication.extent.ExtentReader.Place;
-import io.millrace.replication.extent.JoinedReads;
 import io.millrace.replication.extent.OffloadedBlocks;
 import io.millrace.replication.extent.ReadCursors;
+import io.millrace.replication.read.SelectedExtents.Sources;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
@@ -28,7 +28,6 @@ import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.transaction.AbortedRanges;
-import io.millrace.storage.ExtentSource;
 import io.millrace.storage.FrameLog;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
@@ -40,6 +39,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,23 +49,15 @@ import org.jspecify.annotations.Nullable;
  * store: see {@link BlockPendingException}.
  */
 public final class PartitionReader {
-    /** Maximum size of an answer, whatever the caller requests. A single batch may be larger. */
-    static final int MAX_READ_BYTES = 64 << 20;
-
     private static final int MAX_LOOKS = 4;
-
-    /**
-     * Minimum free space for reading a part of an extent. With less space, a partial read rarely contains a batch, so
-     * an extent is read only if it fits as a whole.
-     */
-    private static final int MIN_ROOM_BYTES = 16 << 10;
 
     private final PartitionIndex index;
     private final PartitionTable table;
     private final NewestExtents newest;
     private final LogStarts starts;
-    private final ExtentSource source;
-    private final ExtentSource resident;
+    private final FrameLog source;
+    private final Sources anywhere;
+    private final Sources resident;
     private final DamagedExtents damaged;
     private final OffloadedBlocks offloaded;
     private final ReadCursors cursors = new ReadCursors();
@@ -83,15 +75,16 @@ public final class PartitionReader {
         this.newest = newest;
         this.starts = starts;
         this.source = log;
-        this.resident = new ResidentBytes(log);
+        this.anywhere = new Sources(log, offloaded, cursors);
+        this.resident = new Sources(new ResidentBytes(log), offloaded, cursors);
         this.damaged = damaged;
         this.offloaded = offloaded;
     }
 
     /** @param takesLong whether to return a first batch that is larger than {@code maxBytes} */
     public ReadBatches read(PartitionId id, long offset, int maxBytes, boolean takesLong, Isolation isolation) {
-        Request request = new Request(offset, maxBytes, takesLong, isolation);
-        ReadBatches read = readNewest(id, request, source, Long.MAX_VALUE);
+        ReadRequest request = new ReadRequest(offset, maxBytes, takesLong, isolation);
+        ReadBatches read = readNewest(id, request, anywhere, Long.MAX_VALUE);
         return read != null ? read : withPartition(id, snapshot -> snapshot.read(request));
     }
 
@@ -104,23 +97,50 @@ public final class PartitionReader {
      */
     public @Nullable ReadBatches readInMemory(
             PartitionId id, long offset, int maxBytes, int maxExtentBytes, Isolation isolation) {
-        return readNewest(id, new Request(offset, maxBytes, false, isolation), resident, maxExtentBytes);
+        return readNewest(id, new ReadRequest(offset, maxBytes, false, isolation), resident, maxExtentBytes);
     }
 
-    /** Reads without the index; null if that is not possible. */
-    private @Nullable ReadBatches readNewest(PartitionId id, Request request, ExtentSource bytes, long maxExtentBytes) {
+    /**
+     * Finds the extents of a read within {@code maxBytes}, and takes one buffer for them.
+     *
+     * @return null if only {@link #read} can answer: there is no batch, or the first is too large, offloaded or damaged
+     */
+    public @Nullable PlannedRead plan(
+            PartitionId id, long offset, int maxBytes, Isolation isolation, IntFunction<ByteBuffer> buffers) {
+        ReadRequest request = new ReadRequest(offset, maxBytes, false, isolation);
+        Partition partition = readableInMemory(id, request);
+        if (partition != null && offset >= request.end(partition)) {
+            return null;
+        }
+        SelectedExtents selected = partition == null ? null : selectNewest(partition, request, anywhere);
+        return (selected != null ? selected : withPartition(id, snapshot -> snapshot.select(request))).plan(buffers);
+    }
+
+    /** Returns whether a read at an offset begins in a file or a block, and not in the tail. May read the index. */
+    public boolean needsStorage(PartitionId id, long offset) {
+        Partition partition = table.get(id);
+        if (partition == null || offset < partition.logStart() || offset >= partition.logEnd()) {
+            return false;
+        }
+        List<ExtentRow> run = newest.from(partition, offset);
+        if (run != null) {
+            return !source.isInMemory(run.get(0).extent());
+        }
+        try (PartitionIndex.View view = index.view()) {
+            ExtentRow row = ExtentRows.locate(view, partition.handle(), offset);
+            return row != null && (row.isOffloaded() || !source.isInMemory(row.extent()));
+        }
+    }
+
+    /** Returns the partition if memory shows that it has the requested offset. */
+    private @Nullable Partition readableInMemory(PartitionId id, ReadRequest request) {
         Partition stored = table.get(id);
         Partition partition = stored == null ? null : starts.readableInMemory(stored);
-        if (partition == null || !request.isWithin(partition)) {
-            return null;
-        }
-        if (request.offset() >= request.end(partition)) {
-            return request.nothing(partition);
-        }
-        if (request.mayMeetAborted(partition)) {
-            return null;
-        }
-        List<ExtentRow> run = newest.from(partition, request.offset());
+        return partition != null && request.isWithin(partition) ? partition : null;
+    }
+
+    private @Nullable SelectedExtents selectNewest(Partition partition, ReadRequest request, Sources sources) {
+        List<ExtentRow> run = request.mayMeetAborted(partition) ? null : newest.from(partition, request.offset());
         if (run == null) {
             return null;
         }
@@ -130,13 +150,23 @@ public final class PartitionReader {
                 break;
             }
         }
-        if (selection.bytes > maxExtentBytes) {
+        List<EpochStart> epochs = List.of(new EpochStart(partition.leaderEpoch(), partition.firstOffset()));
+        return new SelectedExtents(request, partition, selection.extents, epochs, AbortedRanges.NONE, sources);
+    }
+
+    /** Reads without the index; null if that is not possible. */
+    private @Nullable ReadBatches readNewest(
+            PartitionId id, ReadRequest request, Sources sources, long maxExtentBytes) {
+        Partition partition = readableInMemory(id, request);
+        if (partition == null) {
             return null;
         }
-        List<EpochStart> epochs = List.of(new EpochStart(partition.leaderEpoch(), partition.firstOffset()));
+        if (request.offset() >= request.end(partition)) {
+            return request.nothing(partition);
+        }
+        SelectedExtents selected = selectNewest(partition, request, sources);
         try {
-            ReadBatches read = new Batches(partition, selection.extents, epochs, bytes).read(request);
-            return IsolationFilter.apply(read, request.offset(), request.isolation(), AbortedRanges.NONE);
+            return selected == null || selected.bytes() > maxExtentBytes ? null : selected.read();
         } catch (DamageException | ResidentBytes.EvictedException e) {
             return null;
         } catch (StorageException e) {
@@ -197,29 +227,6 @@ public final class PartitionReader {
         }
     }
 
-    private record Request(long offset, int maxBytes, boolean takesLong, Isolation isolation) {
-        Request {
-            maxBytes = Math.min(Math.max(0, maxBytes), MAX_READ_BYTES);
-        }
-
-        long end(Partition partition) {
-            return isolation.endsAtStableOffset() ? partition.stableEnd() : partition.logEnd();
-        }
-
-        boolean mayMeetAborted(Partition partition) {
-            return isolation.endsAtStableOffset()
-                    && offset < partition.markers().abortedEnd();
-        }
-
-        ReadBatches nothing(Partition partition) {
-            return new ReadBatches(ByteBuffer.allocate(0), offset, PartitionTable.status(partition));
-        }
-
-        boolean isWithin(Partition partition) {
-            return offset >= partition.logStart() && offset <= partition.logEnd();
-        }
-    }
-
     /** Collects enough extents for a read. The first one does not count, since the read may begin near its end. */
     private static final class Selection {
         private final List<ExtentRow> extents = new ArrayList<>();
@@ -232,11 +239,6 @@ public final class PartitionReader {
             this.maxBytes = maxBytes;
         }
 
-        @Nullable
-        ExtentRow firstIfOffloaded() {
-            return !extents.isEmpty() && extents.get(0).isOffloaded() ? extents.get(0) : null;
-        }
-
         /** Takes the next extent, and returns whether more are needed. */
         boolean add(ExtentRow row) {
             if (row.baseOffset() >= end) {
@@ -245,111 +247,6 @@ public final class PartitionReader {
             extents.add(row);
             bytes += row.length();
             return bytes - extents.get(0).length() < maxBytes;
-        }
-    }
-
-    /** The batches in the selected extents of a partition. */
-    private final class Batches {
-        private final Partition partition;
-        private final List<ExtentRow> extents;
-        private final List<EpochStart> epochs;
-        private final ExtentSource origin;
-
-        Batches(Partition partition, List<ExtentRow> extents, List<EpochStart> epochs, ExtentSource origin) {
-            this.partition = partition;
-            this.extents = extents;
-            this.epochs = epochs;
-            this.origin = origin;
-        }
-
-        ReadBatches read(Request request) throws DamageException {
-            if (extents.isEmpty()) {
-                return new ReadBatches(ByteBuffer.allocate(0), partition.logEnd(), PartitionTable.status(partition));
-            }
-            long offset = request.offset();
-            int maxBytes = request.maxBytes();
-            JoinedReads bytes = new JoinedReads(origin, extents);
-            ExtentRow row = extents.get(0);
-            ExtentReader first = new ExtentReader(row.isOffloaded() ? offloaded.bytes(row) : bytes.of(0), row, epochs);
-            try {
-                Place from = place(first, row, offset);
-                int withheld = request.takesLong() ? 0 : sizeIfLonger(first, row, from, maxBytes);
-                return withheld > 0
-                        ? new ReadBatches(
-                                ByteBuffer.allocate(0), offset, PartitionTable.status(partition), withheld, List.of())
-                        : read(bytes, first, from, offset, maxBytes);
-            } catch (DamageException e) {
-                if (e.damage().to() > offset) {
-                    throw e;
-                }
-                // A damaged header led to the wrong batch: the requested batch is after it.
-                return read(bytes, first, first.findVerified(offset), offset, maxBytes);
-            }
-        }
-
-        /** Returns the size of the batch at a boundary if it exceeds {@code bytes}; else 0. Reads only its header. */
-        private int sizeIfLonger(ExtentReader first, ExtentRow row, Place place, int bytes) throws DamageException {
-            if (row.length() - place.position() <= bytes) {
-                return 0;
-            }
-            int size = (row.isOffloaded() ? first : new ExtentReader(origin, row, epochs)).sizeAt(place);
-            return size > bytes ? size : 0;
-        }
-
-        private ReadBatches read(JoinedReads bytes, ExtentReader first, Place from, long offset, int maxBytes)
-                throws DamageException {
-            long available = -from.position();
-            for (ExtentRow row : extents) {
-                available += row.length();
-            }
-            ByteBuffer target = ByteBuffer.allocate((int) Math.min(available, maxBytes));
-            long next = offset;
-            ExtentReader reader = first;
-            Place begin = from;
-            for (int i = 0; i < extents.size(); i++) {
-                ExtentRow row = extents.get(i);
-                if (i > 0) {
-                    if (row.length() > target.remaining() && target.remaining() < MIN_ROOM_BYTES) {
-                        break;
-                    }
-                    ExtentReader.Bytes content = row.isOffloaded() ? offloaded.loaded(row) : bytes.of(i);
-                    if (content == null) {
-                        break;
-                    }
-                    reader = new ExtentReader(content, row, epochs);
-                    begin = reader.start();
-                }
-                Place end;
-                try {
-                    end = reader.read(begin, target);
-                } catch (DamageException e) {
-                    if (target.position() == 0) {
-                        throw e;
-                    }
-                    break;
-                }
-                if (end.position() > begin.position()) {
-                    next = end.offset();
-                }
-                if (!reader.isEnd(end)) {
-                    cursors.remember(row, end);
-                    break;
-                }
-                if (row.isOffloaded()) {
-                    offloaded.source().release(row);
-                }
-            }
-            if (target.position() == 0 && target.capacity() < available) {
-                // The first batch alone is larger than the requested size.
-                return read(bytes, first, from, offset, first.sizeAt(from));
-            }
-            // The offsets after the last extent contain no record, up to the log end in this view.
-            return new ReadBatches(target.flip(), next, PartitionTable.status(partition));
-        }
-
-        private Place place(ExtentReader reader, ExtentRow row, long offset) throws DamageException {
-            Place start = cursors.startFor(row, offset);
-            return reader.find(start == null ? reader.start() : start, Math.max(offset, row.baseOffset()));
         }
     }
 
@@ -372,27 +269,41 @@ public final class PartitionReader {
             return new Snapshot(rows, starts.offered(partition, rows), resource);
         }
 
-        ReadBatches read(Request request) {
+        SelectedExtents select(ReadRequest request) {
             if (!request.isWithin(partition)) {
                 throw outOfRange(request.offset()).asException();
             }
+            Selection selection = new Selection(request.end(partition), request.maxBytes());
+            if (request.offset() < request.end(partition)) {
+                ExtentRows.scan(rows, partition.handle(), request.offset(), selection::add);
+            }
+            List<ExtentRow> found = selection.extents;
+            AbortedRanges aborted = request.mayMeetAborted(partition) && !found.isEmpty()
+                    ? AbortedRows.overlapping(
+                            rows,
+                            partition,
+                            request.offset(),
+                            found.get(found.size() - 1).lastOffset() + 1)
+                    : AbortedRanges.NONE;
+            return new SelectedExtents(request, partition, found, epochs, aborted, anywhere);
+        }
+
+        ReadBatches read(ReadRequest request) {
+            SelectedExtents selected = select(request);
             if (request.offset() >= request.end(partition)) {
                 return request.nothing(partition);
             }
-            Selection selection = new Selection(request.end(partition), request.maxBytes());
-            ExtentRows.scan(rows, partition.handle(), request.offset(), selection::add);
-            ExtentRow block = selection.firstIfOffloaded();
+            ExtentRow block = selected.rows().stream()
+                    .findFirst()
+                    .filter(ExtentRow::isOffloaded)
+                    .orElse(null);
             boolean continuesRead = block != null && cursors.startFor(block, request.offset()) != null;
             try {
-                ReadBatches read = new Batches(partition, selection.extents, epochs, source).read(request);
+                ReadBatches read = selected.read();
                 if (continuesRead || (block != null && read.nextOffset() > block.lastOffset())) {
                     offloaded.readAhead(rows, partition.handle(), read.nextOffset());
                 }
-                AbortedRanges aborted =
-                        request.mayMeetAborted(partition) && read.batches().hasRemaining()
-                                ? AbortedRows.overlapping(rows, partition, request.offset(), read.nextOffset())
-                                : AbortedRanges.NONE;
-                return IsolationFilter.apply(read, request.offset(), request.isolation(), aborted);
+                return read;
             } catch (DamageException e) {
                 throw damaged(e.damage()).asException();
             }

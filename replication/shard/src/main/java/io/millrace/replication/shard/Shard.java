@@ -16,6 +16,7 @@ import io.millrace.replication.ReplicatedMachine;
 import io.millrace.replication.ShardConfig;
 import io.millrace.replication.ShardListener;
 import io.millrace.replication.TopicStatus;
+import io.millrace.replication.apply.ExtentRemovals;
 import io.millrace.replication.apply.LeaseTimes;
 import io.millrace.replication.apply.PartitionTable;
 import io.millrace.replication.apply.ShardMachine;
@@ -28,6 +29,7 @@ import io.millrace.replication.read.GroupReads;
 import io.millrace.replication.read.LogStarts;
 import io.millrace.replication.read.MirrorReads;
 import io.millrace.replication.read.PartitionReader;
+import io.millrace.replication.read.PlannedRead;
 import io.millrace.replication.read.QueueReads;
 import io.millrace.replication.read.TransactionReads;
 import io.millrace.replication.state.CommandOutcome;
@@ -77,6 +79,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -490,6 +493,30 @@ public final class Shard implements AutoCloseable {
                         reader.readInMemory(partition, offset, maxBytes, maxExtentBytes, isolation)))
                 .orElse(null);
     }
+
+    /** Begins a read as {@link #readWithin}; see {@link PartitionReader#plan}. */
+    public @Nullable PlannedRead plan(
+            PartitionId partition, long offset, int maxBytes, Isolation isolation, IntFunction<ByteBuffer> buffers) {
+        return reading(() -> Optional.ofNullable(reader.plan(partition, offset, maxBytes, isolation, buffers)))
+                .orElse(null);
+    }
+
+    /** See {@link PartitionReader#needsStorage}. */
+    public boolean needsStorage(PartitionId partition, long offset) {
+        return reading(() -> reader.needsStorage(partition, offset));
+    }
+
+    /**
+     * Returns a value that changes when stored batches of a partition are removed or replaced, but not when batches are
+     * appended. Does not block. Faults: UNKNOWN_PARTITION.
+     */
+    public Revision revision(PartitionId partition) {
+        int handle = handle(partition);
+        return new Revision(machine.removals(), handle, machine.removals().count(handle));
+    }
+
+    /** Equal revisions of a partition have the same batches, up to the lower log end. */
+    public record Revision(ExtentRemovals replica, int handle, long removals) {}
 
     /** Returns false if memory shows that a read at an offset needs no offloaded block. Does not block. */
     public boolean mayNeedBlock(PartitionId partition, long offset) {

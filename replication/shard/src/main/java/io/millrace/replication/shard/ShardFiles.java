@@ -81,7 +81,13 @@ public final class ShardFiles {
         this.machine = machine;
         this.cleaner = cleaner;
         this.dead = dead;
-        this.rewriter = new Rewriter(shardLog, index, new SoundExtents(shardLog), machine::amend, dead);
+        this.rewriter = new Rewriter(
+                shardLog,
+                index,
+                SoundExtents::new,
+                machine::amend,
+                dead,
+                () -> machine.table().size());
         this.available = available;
         this.nanoTime = nanoTime;
         this.deletedFilesAtOnce = (int) Math.max(4, DELETED_BYTES_AT_ONCE / shardLog.segmentBytes());

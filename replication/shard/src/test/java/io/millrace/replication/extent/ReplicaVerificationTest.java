@@ -34,6 +34,7 @@ import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -103,7 +104,12 @@ class ReplicaVerificationTest {
                     .forEach(ShardRig::get);
         }
         try (PartitionIndex.View view = replica.index.view()) {
-            List<ExtentRow> rows = ExtentRows.inFiles(view, Set.of(0, 1, 2, 3), null, 100_000, Long.MAX_VALUE);
+            List<ExtentRow> rows = new ArrayList<>();
+            for (Integer partition = ExtentRows.nextPartition(view, null);
+                    partition != null;
+                    partition = ExtentRows.nextPartition(view, partition)) {
+                ExtentRows.scan(view, partition, 0, row -> row.file() <= 3 && rows.add(row));
+            }
             rows.forEach(row -> intact.put(
                     key(row), stored().bytes(row.partition(), row.baseOffset(), row.lastOffset(), row.length())));
             return rows;
