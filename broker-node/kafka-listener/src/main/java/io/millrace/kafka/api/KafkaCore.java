@@ -193,7 +193,8 @@ public record KafkaCore(
                 core.topics().configs(),
                 image().replication() / 2 + 1,
                 image().backups().current() != 0
-                        || (core.fetches().hasObjectStore() && image().formats() >= Formats.THIRD));
+                        || (core.fetches().hasObjectStore() && image().formats() >= Formats.THIRD),
+                image().formats());
     }
 
     static Uuid id(Topic topic) {

@@ -3,6 +3,7 @@ package io.millrace.kafka.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
@@ -27,7 +28,7 @@ class TopicSettingsTest {
     private static final int MAX_BATCH_BYTES = 16 << 20;
 
     private final TopicConfigs configs = new TopicConfigs(MAX_BATCH_BYTES, Retention.FOREVER);
-    private final TopicSettings settings = new TopicSettings(configs, 2, false);
+    private final TopicSettings settings = new TopicSettings(configs, 2, false, Formats.NEWEST);
 
     private static Topic topic(Map<String, String> set, Map<String, String> foreign) {
         return new Topic(
@@ -63,11 +64,11 @@ class TopicSettingsTest {
         "remote.storage.enable, true, backup, on"
     })
     void localRetentionIsInForceOnlyWithAnObjectStore(String name, String value, String ours, String inForce) {
-        TopicSettings tiered = new TopicSettings(configs, 2, true);
+        TopicSettings tiered = new TopicSettings(configs, 2, true, Formats.NEWEST);
         TopicChanges.Settings wanted = tiered.wanted(Map.of(name, value));
         Topic topic = topic(wanted.set(), wanted.foreign());
 
-        assertThat(configs.of(topic).asMap()).containsEntry(ours, inForce);
+        assertThat(configs.of(topic).asMap(Formats.NEWEST)).containsEntry(ours, inForce);
         assertThat(Objects.requireNonNull(tiered.shown(topic).get(name)).value())
                 .isEqualTo(value);
         assertThat(topicWith("local.retention.ms", "5000").config()).isEmpty();
@@ -94,7 +95,7 @@ class TopicSettingsTest {
     })
     void aValueReadsBackAsItWasSetAndTheNearestOneIsInForce(String name, String value, String ours, String inForce) {
         Topic topic = topicWith(name, value);
-        assertThat(configs.of(topic).asMap()).containsEntry(ours, inForce);
+        assertThat(configs.of(topic).asMap(Formats.NEWEST)).containsEntry(ours, inForce);
         assertThat(shown(topic, name).value()).isEqualTo(value);
         assertThat(shown(topic, name).isSet()).isTrue();
     }
@@ -192,5 +193,18 @@ class TopicSettingsTest {
         return synonyms.stream()
                 .map(one -> one.source() + ":" + one.name() + "=" + one.value())
                 .collect(Collectors.joining(", "));
+    }
+
+    @Test
+    void aNewSettingIsListedOnceTheClusterCanStoreIt() {
+        Topic topic = topic(Map.of(), Map.of());
+
+        assertThat(new TopicSettings(configs, 2, false, Formats.THIRD).shown(topic))
+                .doesNotContainKey("offload");
+        assertThat(settings.shown(topic)).containsKey("offload");
+        assertThat(configs.of(topic).asMap(Formats.SECOND))
+                .containsKey("backup")
+                .doesNotContainKey("offload");
+        assertThat(configs.of(topic).asMap(Formats.FOURTH)).containsKey("offload");
     }
 }

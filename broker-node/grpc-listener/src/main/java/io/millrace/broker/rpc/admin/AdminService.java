@@ -334,9 +334,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                     .setProblem(mirror.reason());
         }
         if (Callers.current().may(Operation.DESCRIBE_CONFIGS, Resource.topic(topic.name()))) {
-            description
-                    .putAllConfig(topic.config())
-                    .putAllEffectiveConfig(topics.effectiveConfig(topic).asMap());
+            description.putAllConfig(topic.config()).putAllEffectiveConfig(topics.listedConfig(topic));
         }
         wanted.within(topic.partitions().size())
                 .forEach(number -> description.addPartitions(partition(topic, number, bounds.get(number))));

@@ -127,10 +127,10 @@ public record TopicConfig(
         };
     }
 
-    /** Returns all keys with their values, as text. */
-    public SortedMap<String, String> asMap() {
+    /** Returns the keys that are listed at a format version, with their values as text. */
+    public SortedMap<String, String> asMap(int formats) {
         SortedMap<String, String> all = new TreeMap<>();
-        Stream.of(TopicSetting.values()).forEach(setting -> all.put(setting.key(), value(setting)));
+        TopicSetting.listed(formats).forEach(setting -> all.put(setting.key(), value(setting)));
         return all;
     }
 

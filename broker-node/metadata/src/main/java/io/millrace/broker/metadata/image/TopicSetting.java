@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -192,6 +193,16 @@ public enum TopicSetting {
             case BACKUP, LOCAL_RETENTION_BYTES, LOCAL_RETENTION_MILLIS -> Formats.THIRD;
             default -> Formats.FIRST;
         };
+    }
+
+    /**
+     * Returns the settings that the description of a topic shows. Scripts copy them to other topics, so a new setting is
+     * omitted until the cluster can store it. Those up to formats 3 are always shown, for compatibility.
+     */
+    public static List<TopicSetting> listed(int formats) {
+        return Stream.of(values())
+                .filter(setting -> setting.formats() <= Math.max(formats, Formats.THIRD))
+                .toList();
     }
 
     /** Returns null if the default is a setting of the broker. */

@@ -146,6 +146,11 @@ public record Topics(
         return configs.of(topic);
     }
 
+    /** Returns the effective values of the {@linkplain TopicSetting#listed listed} settings, by their keys. */
+    public Map<String, String> listedConfig(Topic topic) {
+        return configs.of(topic).asMap(metadata.image().formats());
+    }
+
     /**
      * Creates a topic, and returns it once it is LIVE. With {@code validateOnly}, returns the topic that would be
      * created.
@@ -292,10 +297,6 @@ public record Topics(
         Map<String, String> config = TopicConfig.parse(resource, wanted, limits.maxBatchBytes());
         if (CleanupConfig.NONE.equals(TopicSetting.CLEANUP_POLICY.text(config))) {
             Formats.require(Formats.THIRD, metadata.image(), "A topic without a cleanup policy");
-        }
-        if (metadata.image().formats() < TopicSetting.OFFLOAD.formats()) {
-            // A script may copy all effective settings of another topic, which include this default.
-            config.remove(TopicSetting.OFFLOAD.key(), "on");
         }
         for (TopicSetting setting : TopicSetting.values()) {
             if (config.containsKey(setting.key())) {
