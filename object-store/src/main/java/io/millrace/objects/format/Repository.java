@@ -244,7 +244,10 @@ public record Repository(ObjectStore store, String id) {
         return manifest;
     }
 
-    /** Returns the shard time of a restore point. Of a damaged or archived manifest, only the date is known. */
+    /**
+     * Returns the shard time of a restore point, or its date if the manifest is lost or may not be read, as when it is
+     * archived. The result alone therefore justifies no deletion.
+     */
     public long shardMillis(ManifestId point) {
         try {
             return manifest(point).shardMillis();

@@ -61,8 +61,8 @@ record Cleanup(
             return;
         }
         long now = term.nowMillis();
-        ManifestId oldest = CollectionRules.oldestKept(
-                points, keptLast, now - services.retention().toMillis(), repository::shardMillis);
+        long retainedFrom = now - services.retention().toMillis();
+        ManifestId oldest = CollectionRules.oldestKept(points, keptLast, retainedFrom, repository::shardMillis);
         ManifestId old =
                 CollectionRules.oldestKept(points, keptLast, now - REPACK_AGE.toMillis(), repository::shardMillis);
         long oldUpTo = Math.max(oldest == null ? 0 : oldest.number(), old == null ? 0 : old.number());
@@ -83,7 +83,10 @@ record Cleanup(
             throw damage.orElseThrow().asException(); // the status already shows what a verification has found
         }
         if (oldest != null && damage.isEmpty()) {
-            collect(repository, repository.manifest(oldest));
+            Manifest manifest = repository.manifest(oldest);
+            if (CollectionRules.mayBeOldest(manifest, keptLast, retainedFrom)) {
+                collect(repository, manifest);
+            }
         }
     }
 

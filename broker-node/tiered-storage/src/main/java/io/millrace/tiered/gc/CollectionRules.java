@@ -1,6 +1,7 @@
 package io.millrace.tiered.gc;
 
 import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.ObjectId;
 import java.util.List;
@@ -39,6 +40,14 @@ public final class CollectionRules {
             }
         }
         return low == 0 || points.get(low - 1).number() < keptLast ? null : points.get(low - 1);
+    }
+
+    /**
+     * Confirms the result of {@link #oldestKept} with its manifest. If the search could not read that, it has used the date
+     * of the restore point, which may come from a wrong clock.
+     */
+    public static boolean mayBeOldest(Manifest point, long keptLast, long timeMillis) {
+        return point.id().number() == keptLast || point.shardMillis() <= timeMillis;
     }
 
     /**

@@ -2,9 +2,11 @@ package io.millrace.tiered.gc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.ObjectId;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class CollectionRulesTest {
@@ -43,5 +45,14 @@ final class CollectionRulesTest {
         assertThat(CollectionRules.isSparse(32 << 20, 15 << 20, 4)).isTrue();
         assertThat(CollectionRules.isSparse(32 << 20, 16 << 20, 4)).isFalse();
         assertThat(CollectionRules.isSparse(16_000_000, 7_000_000, 100_000)).isFalse();
+    }
+
+    @Test
+    void anEarlyDateDoesNotShortenTheRetention() {
+        Manifest datedTooEarly = new Manifest(POINTS.get(1), 700, Map.of(), List.of(), List.of());
+
+        assertThat(CollectionRules.mayBeOldest(datedTooEarly, 3, 699)).isFalse();
+        assertThat(CollectionRules.mayBeOldest(datedTooEarly, 3, 700)).isTrue();
+        assertThat(CollectionRules.mayBeOldest(datedTooEarly, 5, 699)).isTrue();
     }
 }
