@@ -36,6 +36,13 @@ record LinkWarnings(LinkPlan plan, LinkView view) {
             warnings.add("the comparison lists only " + Comparison.MAX_GROUPS
                     + " groups. Describe single topics to see more");
         }
+        if (rows.stream()
+                .anyMatch(row -> row.getKind() != MirrorComparison.Kind.TOPIC
+                        && row.getState() == MirrorComparison.State.UNKNOWN)) {
+            warnings.add(
+                    "groups are not compared until all brokers here are upgraded. A group that has already been used here"
+                            + " may skip or repeat records, so check its offsets");
+        }
         plan.link().topics().forEach(pattern -> warnings.add(topicPattern(pattern)));
         GroupSides sides = view.groups();
         if (sides != null && !topics.isEmpty()) {

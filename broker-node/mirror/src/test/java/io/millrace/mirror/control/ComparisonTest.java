@@ -280,4 +280,12 @@ final class ComparisonTest {
                 new SourceGroup(true, true, ImmutableTable.of("orders", 0, start), Set.of(), Set.of("orders"), ""));
         assertState(state, detail);
     }
+
+    @Test
+    void groupsThatAreNotComparedCauseAWarning() {
+        LinkWarnings warnings = new LinkWarnings(plan(), LinkView.initial(0));
+        assertThat(warnings.of(List.of(), rows("orders"))).noneMatch(one -> one.contains("not compared"));
+        coverage = Coverage.UNSUPPORTED;
+        assertThat(warnings.of(List.of(), rows("orders"))).anyMatch(one -> one.contains("not compared"));
+    }
 }
