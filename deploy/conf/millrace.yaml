@@ -149,7 +149,7 @@ data-directory: /var/lib/millrace
 # startup.
 #object-store.authorities:
 
-# Server-side encryption that uploads to S3 request. bucket-default sends no encryption header.
+# Server-side encryption for objects uploaded to S3. bucket-default sends no encryption header.
 #object-store.encryption: bucket-default
 
 # ID, alias or ARN of the key for object-store.encryption=sse-kms. Empty means the server's default key.

@@ -550,7 +550,7 @@ public final class Settings {
             "object-store.encryption",
             S3Options.Encryption.class,
             "bucket-default",
-            "Server-side encryption that uploads to S3 request. bucket-default sends no encryption header.");
+            "Server-side encryption for objects uploaded to S3. bucket-default sends no encryption header.");
     public static final Setting<String> OBJECT_STORE_KMS_KEY_ID = Setting.text(
             "object-store.kms-key-id",
             "",

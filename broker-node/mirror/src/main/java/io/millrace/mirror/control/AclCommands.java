@@ -37,7 +37,7 @@ record AclCommands(List<String> commands, List<String> warnings) {
             commands.add(command);
         }
         new TreeMap<>(acls.problems())
-                .forEach((acl, why) -> warnings.add("an ACL has no equivalent here. " + why + " It is " + acl));
+                .forEach((acl, why) -> warnings.add("ACL " + acl + " cannot be converted to an access rule. " + why));
         return new AclCommands(List.copyOf(commands), List.copyOf(warnings));
     }
 

@@ -163,7 +163,7 @@ public final class Promotion {
                 return "";
             }
             if (!request.getAcceptDifferences()) {
-                return difference + ". To promote the topic nevertheless, use --accept-differences";
+                return difference + ". To promote the topic anyway, use --accept-differences";
             }
             LOG.warn("Link {}, topic {}: accepted that {}", link.name(), topic.qualifiedName(), difference);
             warnings.add("topic " + topic.name() + ": accepted that " + difference);

@@ -144,7 +144,7 @@ public record QueueEntry(
         return new QueueEntry(id, name, state, atStart, settings, group, next);
     }
 
-    /** Returns the queue as a link's copy, which skips no record of its own accord. */
+    /** Returns the queue as a link's copy, which starts at the oldest record and is inactive until its promotion. */
     public QueueEntry asCopy() {
         return new QueueEntry(id, name, state, true, settings, group, true);
     }
