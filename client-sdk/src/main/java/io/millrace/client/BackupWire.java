@@ -48,8 +48,8 @@ final class BackupWire {
                 wire.getNewestAgeMillis(),
                 wire.hasVerification() ? verification(wire.getVerification()) : null,
                 wire.getDependenciesList().stream()
-                        .map(one ->
-                                new Backups.Dependency(one.getRepository(), one.getRemainingBytes(), one.getLocked()))
+                        .map(one -> new Backups.Dependency(
+                                one.getRepository(), one.getRemainingBytes(), one.getLocked(), one.getChecked()))
                         .toList(),
                 offload(wire.getOffload()));
     }

@@ -159,9 +159,10 @@ public final class Backups {
      * The source of a restore, or a former repository of the cluster. It must not be deleted.
      *
      * @param remainingBytes of records that are not copied yet. 0: only earlier restore points need it. -1: unknown
-     * @param locked false: the store has refused the lock, so the cluster that writes there may delete these records
+     * @param locked whether the lock is confirmed. Without one, the cluster that writes there may delete these records
+     * @param checked false: it is not known yet whether the repository is needed and locked
      */
-    public record Dependency(String repository, long remainingBytes, boolean locked) {}
+    public record Dependency(String repository, long remainingBytes, boolean locked, boolean checked) {}
 
     /**
      * Keeps all objects up to a restore point from garbage collection.

@@ -105,7 +105,7 @@ public final class BackupReport {
     private static String verification(Backups.Status status) {
         Backups.Verification last = status.verification();
         if (last == null) {
-            return "no result yet; run 'millrace backup verify', and after an upgrade first 'millrace cluster finalize'";
+            return "not yet. Run 'millrace backup verify'. After an upgrade, run 'millrace cluster finalize' first.";
         }
         String read = last.checkedBytes() < last.totalBytes()
                 ? "a sample of " + Figures.bytes(last.checkedBytes())
@@ -115,6 +115,9 @@ public final class BackupReport {
     }
 
     public static String describe(Backups.Dependency dependency) {
+        if (!dependency.checked()) {
+            return "repository " + dependency.repository() + ": not checked yet; it may still be needed";
+        }
         long bytes = dependency.remainingBytes();
         String need = bytes == 0
                 ? "earlier restore points need it"

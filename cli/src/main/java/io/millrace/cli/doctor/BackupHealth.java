@@ -69,7 +69,7 @@ final class BackupHealth {
                     SEE_STATUS);
         }
         return status.dependencies().stream()
-                .filter(dependency -> !dependency.locked())
+                .filter(dependency -> dependency.checked() && !dependency.locked())
                 .findFirst()
                 .map(unlocked -> Finding.warning(
                         "backup",

@@ -126,10 +126,10 @@ final class BackupVerificationTest {
             Restore.Plan content = broker.backups.verify();
             assertThat(content.damage()).isEmpty();
             await().untilAsserted(() -> assertThat(broker.backups.status().dependencies())
-                    .containsExactly(new Backups.Dependency(former, content.bytes(), true)));
+                    .containsExactly(new Backups.Dependency(former, content.bytes(), true, true)));
             corruption.end();
             await().untilAsserted(() -> assertThat(broker.backups.status().dependencies())
-                    .containsExactly(new Backups.Dependency(former, 0, true)));
+                    .containsExactly(new Backups.Dependency(former, 0, true, true)));
             assertThat(broker.backups.prune().dependencies()).isEmpty();
             assertThat(broker.read("orders")).containsExactly(LARGE);
         }

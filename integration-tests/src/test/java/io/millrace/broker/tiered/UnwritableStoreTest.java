@@ -8,6 +8,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.client.Backups;
 import io.millrace.client.Restore;
 import io.millrace.objects.fixture.FaultyStore;
+import io.millrace.objects.format.Repository;
 import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
 import java.nio.file.Path;
@@ -59,7 +60,7 @@ final class UnwritableStoreTest {
 
             assertThat(broker.read("orders")).containsExactly("a", "b");
             await().untilAsserted(() -> assertThat(broker.backups.status().dependencies())
-                    .containsExactly(new Backups.Dependency(source, -1, false)));
+                    .containsExactly(new Backups.Dependency(source, -1, false, true)));
             readOnly.end();
             broker.backups.create();
             await().until(() -> store.repository(source).lockIds().size() == 1);
@@ -78,7 +79,7 @@ final class UnwritableStoreTest {
     /** Waits for the copy, and then reads the records without the source. */
     private void assertIndependent(BackedUpBroker broker, String source, String... values) {
         await().untilAsserted(() -> assertThat(broker.backups.status().dependencies())
-                .containsExactly(new Backups.Dependency(source, 0, false)));
+                .containsExactly(new Backups.Dependency(source, 0, false, true)));
         assertThat(broker.backups.prune().dependencies()).isEmpty();
         store.faults.outage();
         assertThat(broker.backups.verify().damage()).isEmpty();
@@ -140,7 +141,9 @@ final class UnwritableStoreTest {
                     .anyMatch(text -> store.hasInPacks(id, text)));
             broker.send("trimmed", "backlog");
 
-            assertThatThrownBy(() -> prune(broker)).hasMessageContaining("still full");
+            assertThatThrownBy(() -> prune(broker))
+                    .hasMessageContaining("still full")
+                    .hasMessageNotContaining("are kept");
             assertThat(broker.backups.verify().records()).isEqualTo(3);
 
             broker.client.admin().deleteTopic("deleted");
@@ -150,6 +153,22 @@ final class UnwritableStoreTest {
             assertThat(broker.backups.verify().damage()).isEmpty();
             assertThat(store.records(StoredBackups.status(broker.broker)))
                     .contains("kept-record", "late-record", "backlog");
+        }
+    }
+
+    @Test
+    void pruneReportsThatDamageKeepsTheEarlierRestorePoints() {
+        try (BackedUpBroker broker = start("data")) {
+            broker.send("orders", "a");
+            broker.backups.create();
+            broker.send("orders", "b");
+            Repository repository = store.repository(broker.backups.create().repository());
+            store.faults.fullWhile(() -> true);
+            repository.packs().toList().forEach(pack -> repository.delete(pack.key()));
+
+            assertThatThrownBy(() -> prune(broker))
+                    .hasMessageContainingAll("still full", "Earlier restore points are kept");
+            assertThat(repository.manifests(0)).hasSize(2);
         }
     }
 

@@ -51,7 +51,7 @@ record Pruning(BackupServices services, MetadataTerm term, BackupSequence backup
     }
 
     private Manifest takeAfterFreeing(Repository repository, Supplier<Manifest> backup) {
-        freeWithoutWriting(repository);
+        boolean keptEarlier = freeWithoutWriting(repository);
         try {
             return takeCleanPoint(repository, backup);
         } catch (FaultException e) {
@@ -59,14 +59,20 @@ record Pruning(BackupServices services, MetadataTerm term, BackupSequence backup
                     ? e
                     : Faults.unavailable(
                             Repositories.RESOURCE,
-                            "The object store is still full after deleting the earlier restore points, and the unlocked packs that had only deleted"
-                                    + " records. Delete or trim more topics and try again, or move to another store. "
+                            "The object store is still full, and nothing more can be pruned. "
+                                    + (keptEarlier
+                                            ? "Earlier restore points are kept, because the newest one is damaged; 'millrace backup verify' lists the damage. "
+                                            : "")
+                                    + "Delete or trim more topics and try again, or move to another store. "
                                     + e.getMessage());
         }
     }
 
-    /** Deletes what precedes the newest restore point, and the packs whose records were deleted after it. */
-    private void freeWithoutWriting(Repository repository) {
+    /**
+     * Deletes what precedes the newest restore point, and the packs whose records were deleted after it. Returns true if the
+     * earlier restore points were kept, because the newest one is damaged.
+     */
+    private boolean freeWithoutWriting(Repository repository) {
         BackupState before = term.image().backups();
         requireNoRestoreSince(before);
         List<ManifestId> points = repository.manifests(before.oldestKept()).toList();
@@ -77,10 +83,11 @@ record Pruning(BackupServices services, MetadataTerm term, BackupSequence backup
                     "The object store is full, and nothing was pruned because the manifests are missing. Put them back, or move to another store.");
         }
         Manifest newest = points.isEmpty() ? null : repository.manifest(points.get(points.size() - 1));
-        if (newest != null
-                && (points.size() == 1
-                        || cleanup.damage(repository, newest, cleanup.survey(repository, newest, 0))
-                                .isEmpty())) {
+        boolean keepsEarlier = newest != null
+                && points.size() > 1
+                && cleanup.damage(repository, newest, cleanup.survey(repository, newest, 0))
+                        .isPresent();
+        if (newest != null && !keepsEarlier) {
             cleanup.collect(repository, newest);
         }
         warnClones(repository);
@@ -97,6 +104,7 @@ record Pruning(BackupServices services, MetadataTerm term, BackupSequence backup
                         })
                 .delete(newest, () -> cleanup.keepFrom(repository, before.oldestKept()));
         LOG.info("Deleted {} bytes of packs with deleted records, because the object store is full", bytes);
+        return keepsEarlier;
     }
 
     /** A restore may need the packs of deleted records. */

@@ -43,7 +43,7 @@ record RepositoryOwnership(BackupServices services, MetadataTerm term) {
     }
 
     Repository current(BackupState state) {
-        return repositories().get(state.repositories().get(state.current() - 1));
+        return repositories().current(state);
     }
 
     /** Creates a repository, and continues in it. Returns false if the cluster has that one already. */

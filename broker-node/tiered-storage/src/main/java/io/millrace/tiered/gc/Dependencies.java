@@ -1,5 +1,6 @@
 package io.millrace.tiered.gc;
 
+import com.google.common.base.Suppliers;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.internal.v1.RestoreRow;
@@ -9,6 +10,7 @@ import io.millrace.v1.RepositoryDependency;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -23,7 +25,12 @@ public record Dependencies(OwnLocks locks, BackupState state, List<Manifest> kep
 
     /** Returns all other repositories that the cluster has used. Until a check has succeeded, it may need any of them. */
     public static List<RepositoryDependency> unchecked(BackupState state) {
-        return others(state).map(id -> dependency(id, UNKNOWN_BYTES, true)).toList();
+        return others(state)
+                .map(id -> RepositoryDependency.newBuilder()
+                        .setRepository(id.toString())
+                        .setRemainingBytes(UNKNOWN_BYTES)
+                        .build())
+                .toList();
     }
 
     public List<RepositoryDependency> find(long nowMillis) {
@@ -39,11 +46,13 @@ public record Dependencies(OwnLocks locks, BackupState state, List<Manifest> kep
                 .setRepository(id.toString())
                 .setRemainingBytes(remainingBytes)
                 .setLocked(isLocked)
+                .setChecked(true)
                 .build();
     }
 
     private Optional<RepositoryDependency> find(UUID id, long nowMillis) {
         Repository repository = locks.repositories().get(id);
+        Supplier<Boolean> exists = Suppliers.memoize(repository::exists);
         RestoreRow restore = state.restore();
         // After a restore, the restore points between the oldest and the newest can use a repository that neither does.
         boolean isSettled =
@@ -53,11 +62,11 @@ public record Dependencies(OwnLocks locks, BackupState state, List<Manifest> kep
         long restorePoint = isRestored ? restore.getBackup() : 0;
         if (isRestored
                 || kept.stream().anyMatch(point -> point.repositories().containsValue(id.toString()))
-                || (kept.isEmpty() && !isSource && repository.exists())) {
-            return Optional.of(dependency(
-                    id, remainingBytes(id), repository.exists() && lock(repository, restorePoint, nowMillis)));
+                || (kept.isEmpty() && !isSource && exists.get())) {
+            return Optional.of(
+                    dependency(id, remainingBytes(id), exists.get() && lock(repository, restorePoint, nowMillis)));
         }
-        return !isSettled && repository.exists() && locks.holds(repository, 0)
+        return !isSettled && exists.get() && locks.holds(repository, 0)
                 ? Optional.of(dependency(id, remainingBytes(id), true))
                 : Optional.empty();
     }
@@ -75,7 +84,7 @@ public record Dependencies(OwnLocks locks, BackupState state, List<Manifest> kep
         Manifest newest = kept.get(kept.size() - 1);
         int number = state.numberOf(id);
         return newest.repositories().containsKey(number)
-                ? PackUsage.read(locks.repositories().get(state.current()), newest, check)
+                ? PackUsage.read(locks.repositories().current(state), newest, check)
                         .bytes(pack -> pack.repository() == number)
                 : 0;
     }

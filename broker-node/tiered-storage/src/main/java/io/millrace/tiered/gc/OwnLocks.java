@@ -126,7 +126,7 @@ public record OwnLocks(Repositories repositories, String clusterId) {
 
     /** Whether an earlier restore point uses a repository. A lock has kept its manifest, so it can still be restored. */
     private boolean isUsedBefore(UUID other, BackupState state, long kept) {
-        Repository own = repositories.get(state.repositories().get(state.current() - 1));
+        Repository own = repositories.current(state);
         return own.manifests(0).takeWhile(point -> point.number() < kept).anyMatch(point -> {
             try {
                 return own.manifest(point).repositories().containsValue(other.toString());

@@ -45,6 +45,11 @@ public record Repositories(ObjectStore store, String url, Supplier<ClusterImage>
         return get(image.get().backups().current());
     }
 
+    /** Returns the repository to which the cluster writes according to a state, which must have one. */
+    public Repository current(BackupState state) {
+        return get(state.repositories().get(state.current() - 1));
+    }
+
     /** Returns the repository to which the cluster writes; empty: it has none yet. */
     public Optional<Repository> findCurrent() {
         return image.get().backups().current() == 0 ? Optional.empty() : Optional.of(current());

@@ -93,6 +93,14 @@ class OwnLocksTest {
         assertThat(former.locks()).hasSize(1);
     }
 
+    @Test
+    void aDependencyCountsAsLockedOnlyAfterACheck(@TempDir Path directory) {
+        assertThat(Dependencies.unchecked(MOVED)).singleElement().matches(one -> !one.getChecked() && !one.getLocked());
+        assertThat(new Dependencies(locksOf(MOVED, directory), MOVED, List.of(), () -> {}).find(0))
+                .singleElement()
+                .matches(one -> one.getChecked() && one.getLocked());
+    }
+
     private static OwnLocks locksOf(BackupState state, Path directory) {
         ClusterImage upgraded =
                 ((ClusterImage.Outcome.Changed) ClusterImage.EMPTY.raiseFormats(Formats.FOURTH)).image();

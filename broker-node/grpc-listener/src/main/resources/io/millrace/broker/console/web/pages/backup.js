@@ -111,7 +111,10 @@ const lockNotices = ({ locks, url }) =>
   );
 
 /** @param {Api.RepositoryDependency} dependency */
-function dependencyNotice({ repository, remainingBytes, locked }) {
+function dependencyNotice({ repository, remainingBytes, locked, checked }) {
+  if (!checked) {
+    return notice(`Do not delete repository ${repository}. It has not been checked yet, and may still be needed.`);
+  }
   const remaining = Number(remainingBytes) < 0 ? 'Its records are' : `${bytes(remainingBytes)} are`;
   const need = Number(remainingBytes) === 0 ? 'Earlier restore points need it.' : `${remaining} not copied yet.`;
   const text = `Do not delete repository ${repository}. ${need}`;
