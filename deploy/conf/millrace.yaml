@@ -96,8 +96,10 @@ data-directory: /var/lib/millrace
 #cluster.balance-disk-percent: 80
 
 # Number of data shards to create for each initial broker. Each broker that joins later adds as many, up to
-# 16. A shard is a Raft group that holds many partitions. auto means 2 on a machine with at least 8 CPUs, and
-# otherwise 1. The setting has no effect on an existing data directory.
+# 16. A shard is a Raft group that holds many partitions. auto means one shard per 4 CPUs, from 1 to 8, as far
+# as memory allows: at most 4 with a heap of 1GiB. A new cluster uses the explicit value of the seed with the
+# lowest ID that has one, and otherwise the smallest automatic value of its seeds. The setting has no effect
+# on an existing data directory.
 #storage.shards: auto
 
 # Maximum size of a segment file.

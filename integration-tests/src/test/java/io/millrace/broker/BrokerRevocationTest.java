@@ -273,8 +273,8 @@ final class BrokerRevocationTest {
                                 .setId(RaftDirectory.groupId(cluster, 0).toByteString())))
                 .build()
                 .toByteArray();
-        try (CallTransport calls =
-                CallTransport.start("test", "127.0.0.1", 0, tls.peers(), (kind, body) -> new CompletableFuture<>())) {
+        try (CallTransport calls = CallTransport.start(
+                "test", "127.0.0.1", 0, 2, tls.peers(), (kind, body) -> new CompletableFuture<>())) {
             CompletableFuture<ByteBuffer> answer =
                     calls.call(to.broker(), to.host(), to.raftPort(), RaftCall.VOTE.number, request);
             await().atMost(Duration.ofSeconds(20)).until(answer::isDone);

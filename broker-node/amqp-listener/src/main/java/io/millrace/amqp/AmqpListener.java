@@ -48,8 +48,7 @@ public final class AmqpListener implements AutoCloseable {
     public AmqpListener(BrokerConfig config, Core core, FrontEndContext context) {
         this.context = context;
         BrokerConfig.Limits limits = config.limits();
-        loops = new MultiThreadIoEventLoopGroup(
-                Math.max(1, Runtime.getRuntime().availableProcessors() / 4), NioIoHandler.newFactory());
+        loops = new MultiThreadIoEventLoopGroup(config.machine().listenerThreads(), NioIoHandler.newFactory());
         router = new QueueRouter(core, context);
         queues = new AmqpQueues(core, config, router, context);
         publisher = new Publisher(core, router, loops, context.time(), context);

@@ -5,6 +5,7 @@ import io.millrace.broker.command.BrokerCommand;
 import io.millrace.broker.command.InspectCommand;
 import io.millrace.broker.command.RecoverCommand;
 import io.millrace.broker.config.ConfigLoader;
+import io.millrace.broker.config.ThisJvm;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.process.ExitCode;
 import io.millrace.broker.process.Halt;
@@ -100,8 +101,7 @@ public final class Main {
     }
 
     private static ConfigLoader configLoader() {
-        Runtime runtime = Runtime.getRuntime();
-        return new ConfigLoader(runtime.availableProcessors(), runtime.maxMemory());
+        return new ConfigLoader(ThisJvm.machine());
     }
 
     /** Redirects java.util.logging, which Ratis' shaded gRPC logs through. */

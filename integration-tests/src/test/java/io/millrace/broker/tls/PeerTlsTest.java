@@ -73,7 +73,7 @@ final class PeerTlsTest {
 
     /** Answers whether the caller is the broker whose number the call has as its kind. */
     private CallTransport start(Wire wire) throws IOException {
-        CallTransport calls = CallTransport.start("test", HOST, 0, wire, new CallHandler() {
+        CallTransport calls = CallTransport.start("test", HOST, 0, 2, wire, new CallHandler() {
             @Override
             public CompletableFuture<byte[]> handle(int kind, ByteBuffer request) {
                 throw new AssertionError();

@@ -2,6 +2,7 @@ package io.millrace.it.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.millrace.testing.TestSize;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -50,6 +51,12 @@ final class BrokerProcess {
             builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
             builder.environment().put("MILLRACE_HEAP", heap);
             builder.environment().putAll(environment);
+            // A test sees the same broker on every machine. Measurements and other large runs use all cores.
+            builder.environment()
+                    .merge(
+                            "MILLRACE_JAVA_OPTS",
+                            TestSize.of("-XX:ActiveProcessorCount=2", ""),
+                            (own, cores) -> cores + " " + own);
             process = builder.start();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

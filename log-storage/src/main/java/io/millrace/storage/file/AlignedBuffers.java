@@ -11,8 +11,10 @@ import java.util.ArrayDeque;
  */
 public final class AlignedBuffers {
     private final int bytes;
-    private final int limit;
     private final Object lock = new Object();
+
+    @GuardedBy("lock")
+    private int limit;
 
     @GuardedBy("lock")
     private final ArrayDeque<ByteBuffer> free = new ArrayDeque<>();
@@ -43,6 +45,14 @@ public final class AlignedBuffers {
             if (!isClosed && free.size() < limit) {
                 free.addLast(memory);
             }
+        }
+    }
+
+    /** Discards the free buffers, and keeps at most this many from now on. */
+    public void reset(int newLimit) {
+        synchronized (lock) {
+            limit = newLimit;
+            free.clear();
         }
     }
 

@@ -19,4 +19,8 @@ public record IndexConfig(long writeBufferBytes, int maxOpenFiles, int backgroun
                             + maxOpenFiles + " (≥ 16), backgroundJobs " + backgroundJobs + " (≥ 1)");
         }
     }
+
+    public IndexConfig withBackgroundJobs(int jobs) {
+        return new IndexConfig(writeBufferBytes, maxOpenFiles, jobs);
+    }
 }

@@ -41,7 +41,12 @@ public final class IndexMemory implements AutoCloseable {
 
     /** Returns a budget of 32 MiB of memtables and 32 MiB of cache. */
     public static IndexMemory small() {
-        return new IndexMemory(32L << 20, 32L << 20);
+        return of(64L << 20);
+    }
+
+    /** Returns a budget of which memtables may use half. */
+    public static IndexMemory of(long bytes) {
+        return new IndexMemory(bytes / 2, bytes / 2);
     }
 
     /** Returns the bytes in use by memtables and cached blocks; 0 after {@link #close}. */

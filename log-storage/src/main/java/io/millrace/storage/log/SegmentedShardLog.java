@@ -319,4 +319,9 @@ public final class SegmentedShardLog implements ShardLog {
             tail.close();
         }
     }
+
+    /** Changes {@link LogConfig#tailBytes}. Frames that no longer fit are read from their files. Any thread. */
+    public void resizeTail(int bytes) {
+        tail.resize(bytes);
+    }
 }

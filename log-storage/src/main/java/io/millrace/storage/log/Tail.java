@@ -33,9 +33,12 @@ final class Tail {
     private static final byte[] ZEROS = new byte[BLOCK];
 
     private final int segmentBytes;
-    private final int residentChunks;
+    private final int chunkBytes;
     private final AlignedBuffers pool;
     private final Object lock = new Object();
+
+    @GuardedBy("lock")
+    private int residentChunks;
 
     @GuardedBy("lock")
     private final ArrayDeque<Chunk> chunks = new ArrayDeque<>();
@@ -73,6 +76,7 @@ final class Tail {
     /** Continues at the end of the recovery. */
     Tail(LogConfig config, TailStart start) {
         this.segmentBytes = config.segmentBytes();
+        this.chunkBytes = config.chunkBytes();
         this.residentChunks = Math.max(2, config.tailBytes() / config.chunkBytes());
         this.pool = new AlignedBuffers(config.chunkBytes(), residentChunks);
         this.file = start.file();
@@ -172,6 +176,18 @@ final class Tail {
                 piece.chunk().flushed = piece.to();
             }
             evict(residentChunks);
+        }
+    }
+
+    /** Changes the memory for resident chunks, and releases the durable ones beyond it. */
+    void resize(int bytes) {
+        int count = Math.max(2, bytes / chunkBytes);
+        synchronized (lock) {
+            if (count != residentChunks) {
+                residentChunks = count;
+                evict(count);
+                pool.reset(count);
+            }
         }
     }
 

@@ -66,6 +66,27 @@ class SegmentedShardLogTest {
         }
     }
 
+    @ParameterizedTest
+    @MethodSource("fileOps")
+    void aResizedTailKeepsMoreOrLessInMemoryAndLosesNothing(FileOps fileOps) {
+        try (var log = open(fileOps, LogPosition.START)) {
+            log.resizeTail(256 << 10);
+            List<byte[]> payloads = List.of(bytes(1_000), bytes(100_000), bytes(100_000));
+            Extent flushed = append(log, 1, 0, payloads.get(0));
+            append(log, 1, 1, payloads.get(1));
+            log.flush();
+            Extent unflushed = append(log, 1, 2, payloads.get(2));
+            Objects.requireNonNull(log.lend(flushed)).close();
+
+            log.resizeTail(32 << 10);
+
+            assertThat(log.lend(flushed)).isNull();
+            Objects.requireNonNull(log.lend(unflushed)).close();
+            log.flush();
+            assertHolds(log, payloads);
+        }
+    }
+
     /** Of 4 chunks, of which a payload takes two. */
     @ParameterizedTest
     @MethodSource("fileOps")

@@ -34,6 +34,7 @@ import io.millrace.storage.log.SegmentedShardLog;
 import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +48,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -83,12 +85,14 @@ public final class OpenShards implements AutoCloseable {
     /**
      * What is needed to open shards.
      *
+     * @param tailBytes of each data replica, by the number of those that are open
      * @param retention of each topic: must not block
      * @param opening is notified of the progress of the first opening
      */
     public record Settings(
             int segmentBytes,
-            int tailBytes,
+            IntUnaryOperator tailBytes,
+            int raftThreads,
             ShardConfig shard,
             IndexConfig index,
             Time time,
@@ -168,6 +172,7 @@ public final class OpenShards implements AutoCloseable {
             settings.opening().done();
             if (replica != null) {
                 replicas.put(id, replica);
+                resizeTails();
                 groups.add(replica.spec(directory.incarnation(id), voters));
             }
         }
@@ -179,6 +184,14 @@ public final class OpenShards implements AutoCloseable {
         }
         List.copyOf(replicas.values()).forEach(this::start);
         directory.noteReplicas(ids); // not before Raft has stored the first members on disk
+    }
+
+    /** Divides the memory for the newest records among the data replicas, after their number has changed. */
+    private void resizeTails() {
+        Collection<ShardReplica> data =
+                replicas.tailMap(ShardEntry.METADATA_SHARD + 1).values();
+        int bytes = settings.tailBytes().applyAsInt(data.size());
+        data.forEach(replica -> replica.resizeTail(bytes));
     }
 
     /** Opens the files of a replica; null: it was quarantined. */
@@ -233,6 +246,7 @@ public final class OpenShards implements AutoCloseable {
                                         replicated.raftPort(),
                                         settings.nanos())
                                 .retaining(replicated.retained())
+                                .withThreads(settings.raftThreads())
                                 .over(replicated.wire(), replicated.addresses()),
                         groups,
                         replicated.exchange(),
@@ -407,6 +421,7 @@ public final class OpenShards implements AutoCloseable {
         ShardReplica replica = openFiles(id);
         if (replica != null) {
             replicas.put(id, replica);
+            resizeTails();
             raft().add(replica.spec(directory.incarnation(id), voters));
             start(replica);
         }
@@ -504,6 +519,7 @@ public final class OpenShards implements AutoCloseable {
 
     private boolean closeReplica(int id) {
         ShardReplica open = replicas.remove(id);
+        resizeTails();
         ShardReplica replica = open == null ? unstarted.remove(id) : open;
         // Raft first: its pending writes need the files.
         raft().remove(id);

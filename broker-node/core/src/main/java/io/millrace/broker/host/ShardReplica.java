@@ -109,7 +109,10 @@ final class ShardReplica implements AutoCloseable {
                     paths.log(),
                     id == ShardEntry.METADATA_SHARD
                             ? METADATA_LOG
-                            : LogConfig.DEFAULT.withSizes(settings.segmentBytes(), CHUNK_BYTES, settings.tailBytes()),
+                            : LogConfig.DEFAULT.withSizes(
+                                    settings.segmentBytes(),
+                                    CHUNK_BYTES,
+                                    settings.tailBytes().applyAsInt(1)),
                     new TimedForces(DISK, settings.nanos(), listener::forced),
                     settings.failStop(),
                     index.applied().logEnd(),
@@ -123,6 +126,10 @@ final class ShardReplica implements AutoCloseable {
             index.close();
             throw e;
         }
+    }
+
+    void resizeTail(int bytes) {
+        log.resizeTail(bytes);
     }
 
     int id() {

@@ -34,8 +34,7 @@ public record ValidationThreads(Executor small, Executor medium, Executor large)
     private static final DecodeLimits SMALL_LIMITS = DecodeLimits.DEFAULT.upTo(512 << 10);
 
     /** @param pools creates a pool from its name and its number of threads */
-    public static ValidationThreads start(BiFunction<String, Integer, Executor> pools) {
-        int threads = Math.max(1, Math.min(4, Runtime.getRuntime().availableProcessors() / 2));
+    public static ValidationThreads start(int threads, BiFunction<String, Integer, Executor> pools) {
         return new ValidationThreads(
                 pools.apply("validation-small", threads),
                 pools.apply("validation-medium", threads),

@@ -11,6 +11,7 @@ import io.grpc.netty.InternalNettyServerBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.millrace.broker.config.ThisJvm;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -77,8 +78,8 @@ public final class GrpcServer {
      * full enough for Netty to free them later. Each arena allocates such a chunk with its first byte, so there are few
      * arenas.
      */
-    private static final ByteBufAllocator BUFFERS = new PooledByteBufAllocator(
-            true, 0, Math.max(1, Runtime.getRuntime().availableProcessors() / 4), 8 << 10, 11, 256, 64, false);
+    private static final ByteBufAllocator BUFFERS =
+            new PooledByteBufAllocator(true, 0, ThisJvm.machine().arenas(16 << 20), 8 << 10, 11, 256, 64, false);
 
     private static final int KEEP_ALIVE_SECONDS = 30;
 

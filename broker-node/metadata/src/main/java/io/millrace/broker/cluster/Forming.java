@@ -214,10 +214,20 @@ public final class Forming {
                 .orElse(null);
         return new Decision.Form(new Formation(
                 wanted == null ? newCluster : wanted,
-                Math.multiplyExact(self.dataShards(), voters.size()),
+                Math.multiplyExact(shardsPerBroker(founders), voters.size()),
                 voters,
                 formats,
                 security));
+    }
+
+    /** The first explicit setting applies. Without one the smallest machine decides, because all get an equal share. */
+    private static int shardsPerBroker(List<Member> founders) {
+        return founders.stream()
+                .filter(founder -> !founder.areShardsAutomatic())
+                .mapToInt(Member::dataShards)
+                .findFirst()
+                .orElseGet(() ->
+                        founders.stream().mapToInt(Member::dataShards).min().orElseThrow());
     }
 
     private static Fault disagreement(Collection<Member> seeds) {

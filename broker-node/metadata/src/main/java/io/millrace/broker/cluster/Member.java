@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param hasData whether it has the data of a standalone broker; {@code wantedCluster} and {@code dataShards} then
  *     describe that data
  * @param objection why it does not agree to form a cluster, as a phrase that follows its name, or null if it agrees
+ * @param areShardsAutomatic whether {@code dataShards} follows from its machine, and not from a setting
  */
 public record Member(
         Peer peer,
@@ -26,7 +27,8 @@ public record Member(
         @Nullable SecurityLevel security,
         @Nullable Formation formed,
         boolean hasData,
-        @Nullable String objection) {
+        @Nullable String objection,
+        boolean areShardsAutomatic) {
     public Member {
         seeds = List.copyOf(seeds);
     }
@@ -41,11 +43,16 @@ public record Member(
             @Nullable SecurityLevel security,
             @Nullable Formation formed,
             boolean hasData) {
-        this(peer, wantedCluster, seeds, dataShards, formats, security, formed, hasData, null);
+        this(peer, wantedCluster, seeds, dataShards, formats, security, formed, hasData, null, false);
     }
 
     public Member withObjection(@Nullable String next) {
-        return new Member(peer, wantedCluster, seeds, dataShards, formats, security, formed, hasData, next);
+        return new Member(
+                peer, wantedCluster, seeds, dataShards, formats, security, formed, hasData, next, areShardsAutomatic);
+    }
+
+    public Member withAutomaticShards(boolean next) {
+        return new Member(peer, wantedCluster, seeds, dataShards, formats, security, formed, hasData, objection, next);
     }
 
     public Member formed(Formation formation) {

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * default of each setting. {@link ConfigLoader} creates a value from the file, the environment and the command line.
  *
  * @param mirrorSources the directory with the files of the sources of links; null: there is none
+ * @param machine determines the sizes that have no setting
  * @param shown all settings as operators see them, without secrets
  */
 public record BrokerConfig(
@@ -36,6 +37,7 @@ public record BrokerConfig(
         Oidc oidc,
         Audit audit,
         Duration stopGrace,
+        Machine machine,
         List<BrokerDetails.SettingValue> shown) {
     public BrokerConfig {
         shown = List.copyOf(shown);
@@ -290,11 +292,13 @@ public record BrokerConfig(
     }
 
     /**
+     * @param areShardsAutomatic whether {@code shards} follows from the machine
      * @param rewriteRate bytes per second
      * @param scrubRate bytes per second; 0: never
      */
     public record Storage(
             int shards,
+            boolean areShardsAutomatic,
             long segmentBytes,
             long diskReserveBytes,
             long rewriteRate,

@@ -59,8 +59,7 @@ public final class ConfigLoader {
 
     private static final Set<String> OWN_HOSTS = Set.of("localhost", "127.0.0.1", "[::1]");
 
-    private final int processors;
-    private final long heapBytes;
+    private final Machine machine;
     private final Map<String, Value> values = new HashMap<>();
 
     /** The values of {@code auto} on this machine, by key. */
@@ -70,13 +69,14 @@ public final class ConfigLoader {
 
     private record Value(String text, String origin) {}
 
-    /**
-     * @param processors of this machine; {@code auto} values are computed from them
-     * @param heapBytes of this machine, likewise
-     */
+    /** @param machine determines the values of {@code auto} */
+    public ConfigLoader(Machine machine) {
+        this.machine = machine;
+    }
+
+    /** Creates the loader for {@link Machine#of an assumed machine}. */
     public ConfigLoader(int processors, long heapBytes) {
-        this.processors = processors;
-        this.heapBytes = heapBytes;
+        this(Machine.of(processors, heapBytes));
     }
 
     public ConfigLoader file(Path file) {
@@ -185,7 +185,8 @@ public final class ConfigLoader {
                         value(Settings.BALANCE_DELAY),
                         value(Settings.BALANCE_DISK_PERCENT)),
                 new BrokerConfig.Storage(
-                        valueOrComputed(Settings.SHARDS, Math.max(1, Math.min(2, processors / 4))),
+                        valueOrComputed(Settings.SHARDS, machine.shards()),
+                        valueOr(Settings.SHARDS, AUTOMATIC) == AUTOMATIC,
                         value(Settings.SEGMENT_BYTES),
                         value(Settings.DISK_RESERVE),
                         value(Settings.REWRITE_RATE),
@@ -205,7 +206,7 @@ public final class ConfigLoader {
                         Math.toIntExact(value(Settings.MAX_RESPONSE_BYTES)),
                         valueOrComputed(
                                 Settings.BYTES_IN_FLIGHT,
-                                Math.max(16L << 20, Math.min(heapBytes / 5, spareHeapThird()))),
+                                Math.max(16L << 20, Math.min(machine.heapBytes() / 5, spareHeapThird()))),
                         value(Settings.MAX_CALLS),
                         value(Settings.MAX_PARTITIONS),
                         value(Settings.CONNECTIONS),
@@ -236,6 +237,7 @@ public final class ConfigLoader {
                 oidc(),
                 new BrokerConfig.Audit(value(Settings.AUDIT_FILE), value(Settings.AUDIT_FILE_BYTES)),
                 value(Settings.STOP_GRACE),
+                machine,
                 shown());
         if (config.defaults().partitions() > config.limits().maxPartitionsPerTopic()) {
             throw Settings.DEFAULT_PARTITIONS.refused("exceeds " + Settings.MAX_PARTITIONS.key());
@@ -246,7 +248,7 @@ public final class ConfigLoader {
     /** Each memory pool admits one message of any size, so the heap must hold about ten of the largest. */
     private long automaticAmqpBodyBytes() {
         long batch = value(Settings.MAX_BATCH_BYTES);
-        long byHeap = Long.highestOneBit(heapBytes / 14); // not 16: the JVM reports less than its -Xmx
+        long byHeap = Long.highestOneBit(machine.heapBytes() / 14); // not 16: the JVM reports less than its -Xmx
         return batch == BrokerConfig.Limits.DEFAULT_BATCH_BYTES && byHeap >= 64L << 20
                 ? Math.min(128L << 20, byHeap)
                 : Math.max(1L << 10, batch - BrokerConfig.Limits.AMQP_PROPERTIES_BYTES);
@@ -266,7 +268,7 @@ public final class ConfigLoader {
                 value(Settings.KAFKA_IDLE_TIME),
                 Math.toIntExact(valueOrComputed(
                         Settings.KAFKA_MAX_REQUEST_BYTES, Math.min(100L << 20, Math.max(1L << 20, spareHeapThird())))),
-                valueOrComputed(Settings.KAFKA_THREADS, Math.max(1, processors / 4)),
+                valueOrComputed(Settings.KAFKA_THREADS, machine.listenerThreads()),
                 new BrokerConfig.KafkaGroups(
                         value(Settings.KAFKA_GROUP_MAX_MEMBERS), value(Settings.KAFKA_GROUP_INITIAL_DELAY)),
                 new BrokerConfig.KafkaOutside(
@@ -287,7 +289,7 @@ public final class ConfigLoader {
 
     /** Returns a third of the heap that is left beside the broker's own objects and a few messages of the maximum size. */
     private long spareHeapThird() {
-        return (heapBytes - (160L << 20)) / 3;
+        return (machine.heapBytes() - (160L << 20)) / 3;
     }
 
     private BrokerConfig.Amqp amqp() {

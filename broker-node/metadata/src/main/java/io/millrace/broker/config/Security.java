@@ -55,6 +55,7 @@ public enum Security {
                 config.oidc(),
                 config.audit(),
                 config.stopGrace(),
+                config.machine(),
                 config.shown().stream().map(decided::replacing).toList());
     }
 

@@ -60,6 +60,31 @@ final class FormingTest {
     }
 
     @Test
+    void theSmallestMachineDecidesTheNumberOfShards() {
+        assertThat(shards(sized(1, 8, true), sized(2, 2, true), sized(3, 4, true)))
+                .isEqualTo(6);
+    }
+
+    @Test
+    void theFirstExplicitNumberOfShardsOverridesTheMachines() {
+        assertThat(shards(sized(1, 1, true), sized(2, 5, false), sized(3, 2, false)))
+                .isEqualTo(15);
+        assertThat(shards(sized(1, 3, false), sized(2, 1, true), sized(3, 2, false)))
+                .isEqualTo(9);
+    }
+
+    private static Member sized(int broker, int shards, boolean isAutomatic) {
+        return new Member(peer(broker, 100 + broker), null, seeds(3), shards, 1, SecurityLevel.OPEN, null, false)
+                .withAutomaticShards(isAutomatic);
+    }
+
+    private static int shards(Member... seeds) {
+        return ((Decision.Form) Forming.decide(seeds[0], told(seeds), CLUSTER))
+                .formation()
+                .dataShards();
+    }
+
+    @Test
     void standaloneDataIsNeverMergedWithOtherData() {
         Formation grown = new Formation(OTHER, 4, List.of(peer(2, 102)), 1, SecurityLevel.OPEN);
         for (Member other : List.of(standalone(3), fresh(3, 3).formed(grown))) {

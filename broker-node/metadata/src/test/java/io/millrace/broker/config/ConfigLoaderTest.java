@@ -37,7 +37,7 @@ final class ConfigLoaderTest {
                         new BrokerConfig.Copies(
                                 Duration.ofSeconds(15), 200_000, 2L << 30, 64L << 20, Duration.ofMinutes(5), 80),
                         new BrokerConfig.Storage(
-                                2, 256L << 20, 1L << 30, 32L << 20, 32L << 20, 8L << 20, Duration.ofDays(1)),
+                                2, true, 256L << 20, 1L << 30, 32L << 20, 32L << 20, 8L << 20, Duration.ofDays(1)),
                         new BackupConfig(null, null, Duration.ofMinutes(1), Duration.ofDays(7), Duration.ofHours(1)),
                         null,
                         new BrokerConfig.Limits(
@@ -79,11 +79,12 @@ final class ConfigLoaderTest {
                         BrokerConfig.Oidc.NONE,
                         new BrokerConfig.Audit("", 100L << 20),
                         Duration.ofSeconds(10),
+                        Machine.of(8, 1L << 30),
                         config.shown()));
     }
 
     @ParameterizedTest
-    @CsvSource({"1,1", "4,1", "7,1", "8,2", "64,2"})
+    @CsvSource({"1,1", "4,1", "7,1", "8,2", "64,4"})
     void takesAQuarterOfTheProcessorsAsShards(int processors, int shards) {
         BrokerConfig config = new ConfigLoader(processors, 1L << 30)
                 .set("data-directory", "/data")
@@ -109,6 +110,7 @@ final class ConfigLoaderTest {
         assertThat(config.listen().port()).isEqualTo(3);
         assertThat(config.httpPort()).isEqualTo(22);
         assertThat(config.storage().shards()).isEqualTo(3);
+        assertThat(config.storage().areShardsAutomatic()).isFalse();
         assertThat(config.storage().segmentBytes()).isEqualTo(64L << 20);
         assertThat(config.limits().bytesInFlight()).isEqualTo(1L << 30);
         assertThat(config.defaults().requestTimeout()).isEqualTo(Duration.ofMillis(1500));

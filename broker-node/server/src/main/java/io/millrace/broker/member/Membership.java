@@ -35,7 +35,9 @@ import io.millrace.replication.payload.PayloadExchange;
 import io.millrace.replication.peer.GreetingListener;
 import io.millrace.replication.peer.NettyPeerStreams;
 import io.millrace.replication.peer.PeerConfig;
+import io.millrace.replication.peer.PeerLimits;
 import io.millrace.replication.peer.PeerStats;
+import io.millrace.replication.peer.PeerTimes;
 import io.millrace.replication.peer.greeting.PeerAddress;
 import io.millrace.replication.peer.payload.ShardLeader;
 import io.millrace.replication.ratis.OtherLogs;
@@ -207,15 +209,16 @@ public final class Membership implements AutoCloseable {
         }
         Formation known = directory.formation();
         return new Member(
-                peer,
-                config.cluster().id(),
-                ports.seeds(),
-                config.storage().shards(),
-                Formats.NEWEST,
-                setting.first(ContactHost.isLocal(config), tls.peers().isOn()),
-                // A broker that joins does as those that it asks.
-                known == null ? null : known.requiring(tls.level()),
-                false);
+                        peer,
+                        config.cluster().id(),
+                        ports.seeds(),
+                        config.storage().shards(),
+                        Formats.NEWEST,
+                        setting.first(ContactHost.isLocal(config), tls.peers().isOn()),
+                        // A broker that joins does as those that it asks.
+                        known == null ? null : known.requiring(tls.level()),
+                        false)
+                .withAutomaticShards(config.storage().areShardsAutomatic());
     }
 
     private static Formation join(
@@ -281,6 +284,8 @@ public final class Membership implements AutoCloseable {
                 directory.identity().incarnation(),
                 config.peers().host(),
                 config.peers().payloadPort(),
+                PeerLimits.standard(config.machine().payloadThreads()),
+                PeerTimes.standard(),
                 tls);
     }
 

@@ -27,6 +27,7 @@ final class MemberCodec {
                 .setPayloadPort(peer.payloadPort())
                 .setDataShards(member.dataShards())
                 .setFormats(member.formats())
+                .setAutomaticShards(member.areShardsAutomatic())
                 .setHasData(member.hasData())
                 .setSecurity(encode(member.security()));
         UUID wanted = member.wantedCluster();
@@ -93,7 +94,8 @@ final class MemberCodec {
                 decode(wire.getSecurity()),
                 wire.hasFormed() ? decode(wire.getFormed()) : null,
                 wire.getHasData(),
-                wire.getObjection().isEmpty() ? null : wire.getObjection());
+                wire.getObjection().isEmpty() ? null : wire.getObjection(),
+                wire.getAutomaticShards());
     }
 
     private static io.millrace.internal.v1.SecurityLevel encode(@Nullable SecurityLevel level) {

@@ -1,7 +1,6 @@
 package io.millrace.broker.process;
 
-import com.sun.management.HotSpotDiagnosticMXBean;
-import java.lang.management.ManagementFactory;
+import io.millrace.broker.config.ThisJvm;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -24,8 +23,8 @@ public final class JvmSummary {
                 System.getProperty("java.version"),
                 runtime.availableProcessors(),
                 runtime.maxMemory() >> 20,
-                collector(JvmSummary::flag),
-                compiler(JvmSummary::flag));
+                collector(ThisJvm::flag),
+                compiler(ThisJvm::flag));
     }
 
     static String collector(UnaryOperator<String> flags) {
@@ -48,15 +47,5 @@ public final class JvmSummary {
             case "4" -> "optimizing (C2)";
             default -> UNKNOWN;
         };
-    }
-
-    /** Returns the value of a HotSpot flag, or an empty string if this JVM does not have the flag. */
-    static String flag(String name) {
-        try {
-            HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-            return jvm == null ? "" : jvm.getVMOption(name).getValue();
-        } catch (IllegalArgumentException e) {
-            return "";
-        }
     }
 }

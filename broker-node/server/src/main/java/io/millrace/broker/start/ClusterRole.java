@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ClusterRole permits Standalone, ClusterMember {
     /** Joins the cluster, if one is configured, and opens the shards. Joining has no timeout. */
     static ClusterRole open(Host host, BlockSource blocks) {
-        IndexMemory memory = host.parts().add("index memory", IndexMemory.small());
+        IndexMemory memory = host.parts()
+                .add("index memory", IndexMemory.of(host.config().machine().indexBytes()));
         BrokerMetrics.indexes(host.metrics(), memory);
         ShardOpening shards = new ShardOpening(host, memory, blocks);
         return host.config().peers().isStandalone() ? Standalone.open(host, shards) : ClusterMember.join(host, shards);

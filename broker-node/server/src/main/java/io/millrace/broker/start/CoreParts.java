@@ -88,7 +88,6 @@ public record CoreParts(
     static final Duration METADATA_TIMEOUT = Duration.ofSeconds(15);
 
     private static final int CALL_THREADS = 16;
-    private static final int READER_THREADS = 4;
     private static final int CHECK_THREADS = 10;
     private static final int GROUP_THREADS = 16;
     private static final int TOPIC_THREADS = 16;
@@ -108,12 +107,12 @@ public record CoreParts(
         BrokerConfig.Limits limits = config.limits();
 
         ExecutorService calls = parts.pool("calls", CALL_THREADS);
-        ExecutorService readers = parts.pool("reads", READER_THREADS);
+        ExecutorService readers = parts.pool("reads", config.machine().readerThreads());
         ScheduledExecutorService timers = parts.timers("timers");
         PeriodicTasks tasks = host.newTasks("core tasks");
         followClocks(host, role, tasks);
         ExecutorService checks = parts.pool("checks", CHECK_THREADS);
-        ValidationThreads validation = ValidationThreads.start(parts::pool);
+        ValidationThreads validation = ValidationThreads.start(config.machine().validationThreads(), parts::pool);
         ScheduledExecutorService groupThread = parts.stateThread("groups", environment.time());
         ExecutorService groupCalls = parts.pool("group-calls", GROUP_THREADS);
         ScheduledExecutorService queueThread = parts.stateThread("queues", environment.time());

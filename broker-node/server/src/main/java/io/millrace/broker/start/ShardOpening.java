@@ -1,5 +1,6 @@
 package io.millrace.broker.start;
 
+import io.millrace.broker.config.Machine;
 import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.DirectoryAccess;
 import io.millrace.broker.host.OpenShards;
@@ -68,6 +69,7 @@ final class ShardOpening {
         host.parts().add("shards", shards);
         host.parts().onStop("http", host.ops()); // before the shards: it reports their metrics
         opened = shards;
+        SizeSummary.log(host.config(), shards.shards().size());
         shards.ids().stream()
                 .filter(id -> shards.shard(id) == null) // shards that opened have one
                 .forEach(this::quarantineMetric);
@@ -102,13 +104,13 @@ final class ShardOpening {
 
     private OpenShards.Settings settings() {
         Environment environment = host.environment();
+        Machine machine = host.config().machine();
         return new OpenShards.Settings(
                 Math.toIntExact(host.config().storage().segmentBytes()),
-                // Chunks of the tail are outside the heap; with little memory there are few chunks.
-                (int) Math.min(
-                        64L << 20, Math.max(16L << 20, host.config().limits().bytesInFlight() / 2)),
+                replicas -> machine.tailBytes(replicas, host.config().limits().bytesInFlight()),
+                machine.raftThreads(),
                 ShardConfig.DEFAULT,
-                IndexConfig.DEFAULT,
+                IndexConfig.DEFAULT.withBackgroundJobs(machine.indexThreads()),
                 environment.time(),
                 environment.nanos(),
                 CoreParts.METADATA_TIMEOUT,

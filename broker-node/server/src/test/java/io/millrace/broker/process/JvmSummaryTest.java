@@ -2,6 +2,7 @@ package io.millrace.broker.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.config.ThisJvm;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
@@ -29,13 +30,13 @@ class JvmSummaryTest {
 
     @Test
     void readsTheFlagsOfThisJvm() {
-        assertThat(JvmSummary.collector(JvmSummary::flag)).isNotEqualTo("unknown");
-        assertThat(JvmSummary.compiler(JvmSummary::flag)).isNotEqualTo("unknown");
+        assertThat(JvmSummary.collector(ThisJvm::flag)).isNotEqualTo("unknown");
+        assertThat(JvmSummary.compiler(ThisJvm::flag)).isNotEqualTo("unknown");
     }
 
     @Test
     void toleratesAJvmWithoutTheFlags() {
-        UnaryOperator<String> missing = name -> JvmSummary.flag("Missing" + name);
+        UnaryOperator<String> missing = name -> ThisJvm.flag("Missing" + name);
         assertThat(JvmSummary.collector(missing)).isEqualTo("unknown");
         assertThat(JvmSummary.compiler(missing)).isEqualTo("unknown");
     }

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 
-/** Handles the calls of peers. Called on the network's thread, so it must not block. */
+/** Handles the calls of peers. Called on the network's threads, so it must be thread safe and not block. */
 @FunctionalInterface
 public interface CallHandler {
     /**

@@ -25,9 +25,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The calls between this broker and its peers, in both directions, on one network thread. Thread safe. The first call
- * to a peer opens the connection, and a later call reopens a broken one. Calls are never retried here; the caller
- * decides about retries.
+ * The calls between this broker and its peers, in both directions. Each connection stays on one network thread.
+ * Thread safe. The first call to a peer opens the connection, and a later call reopens a broken one. Calls are never
+ * retried here; the caller decides about retries.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failure closes the channel
 public final class CallTransport implements AutoCloseable {
@@ -54,10 +54,10 @@ public final class CallTransport implements AutoCloseable {
      * @param port 0: a free one
      * @throws IOException if the port is not available
      */
-    public static CallTransport start(String name, String host, int port, Wire wire, CallHandler handler)
+    public static CallTransport start(String name, String host, int port, int threads, Wire wire, CallHandler handler)
             throws IOException {
         EventLoopGroup loop = new MultiThreadIoEventLoopGroup(
-                1, new DefaultThreadFactory("calls-" + name, true), NioIoHandler.newFactory());
+                threads, new DefaultThreadFactory("calls-" + name, true), NioIoHandler.newFactory());
         PeerConnectionLimit limit = new PeerConnectionLimit();
         ChannelGroup accepted = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
         ChannelFuture binding = new ServerBootstrap()

@@ -51,6 +51,10 @@ public record PeerLimits(
     }
 
     public static PeerLimits standard() {
-        return new PeerLimits(2, 144 * MIB, 256L * MIB, 208L * MIB, 4_096, 256L * MIB, 256, 4, 64L * MIB, 1_024);
+        return standard(2);
+    }
+
+    public static PeerLimits standard(int threads) {
+        return new PeerLimits(threads, 144 * MIB, 256L * MIB, 208L * MIB, 4_096, 256L * MIB, 256, 4, 64L * MIB, 1_024);
     }
 }

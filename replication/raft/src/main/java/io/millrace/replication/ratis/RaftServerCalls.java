@@ -50,7 +50,8 @@ final class RaftServerCalls implements RaftServerRpc {
     public void start() throws IOException {
         // A standalone broker has no peers.
         if (!config.isAlone()) {
-            calls = CallTransport.start("b" + config.brokerId(), config.host(), config.port(), config.wire(), port);
+            calls = CallTransport.start(
+                    "b" + config.brokerId(), config.host(), config.port(), config.threads(), config.wire(), port);
         }
     }
 

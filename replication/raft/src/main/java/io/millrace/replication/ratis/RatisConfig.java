@@ -20,6 +20,7 @@ import java.util.function.LongSupplier;
  * @param nanos a monotonic clock
  * @param wire of the connections to other brokers
  * @param addresses of the other brokers
+ * @param threads that serve those connections
  */
 public record RatisConfig(
         UUID clusterId,
@@ -33,7 +34,8 @@ public record RatisConfig(
         long stallTimeoutMillis,
         LongSupplier nanos,
         Wire wire,
-        RaftAddresses addresses) {
+        RaftAddresses addresses,
+        int threads) {
 
     public RatisConfig {
         if (port < 0 || port > 65_535 || proposalTimeoutMillis <= 0 || stallTimeoutMillis <= 0) {
@@ -106,7 +108,8 @@ public record RatisConfig(
                 30_000,
                 nanos,
                 Wire.PLAIN,
-                RaftAddresses.NONE);
+                RaftAddresses.NONE,
+                1);
     }
 
     public RatisConfig retaining(Retained other) {
@@ -122,7 +125,8 @@ public record RatisConfig(
                 stallTimeoutMillis,
                 nanos,
                 wire,
-                addresses);
+                addresses,
+                threads);
     }
 
     /** Returns the same configuration, with a way to reach the other brokers. */
@@ -139,7 +143,25 @@ public record RatisConfig(
                 stallTimeoutMillis,
                 nanos,
                 otherWire,
-                otherAddresses);
+                otherAddresses,
+                threads);
+    }
+
+    public RatisConfig withThreads(int count) {
+        return new RatisConfig(
+                clusterId,
+                brokerId,
+                incarnation,
+                host,
+                port,
+                isAlone,
+                retained,
+                proposalTimeoutMillis,
+                stallTimeoutMillis,
+                nanos,
+                wire,
+                addresses,
+                count);
     }
 
     /** Returns the Raft peer id of the first replicas of this broker. */

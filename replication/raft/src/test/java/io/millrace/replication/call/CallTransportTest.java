@@ -32,7 +32,7 @@ class CallTransportTest {
     private final List<CallTransport> open = new ArrayList<>();
 
     private CallTransport start(int port, CallHandler handler) throws IOException {
-        CallTransport started = CallTransport.start("test", HOST, port, Wire.PLAIN, handler);
+        CallTransport started = CallTransport.start("test", HOST, port, 2, Wire.PLAIN, handler);
         open.add(started);
         return started;
     }

@@ -166,8 +166,8 @@ class RaftPortTest {
     }
 
     private static String refusal(TestRaftGroup.Node broker, int kind, byte[] request) throws IOException {
-        try (CallTransport calls =
-                CallTransport.start("test", "127.0.0.1", 0, Wire.PLAIN, (any, nothing) -> new CompletableFuture<>())) {
+        try (CallTransport calls = CallTransport.start(
+                "test", "127.0.0.1", 0, 2, Wire.PLAIN, (any, nothing) -> new CompletableFuture<>())) {
             ExecutionException failure = catchThrowableOfType(
                     ExecutionException.class,
                     () -> calls.call(1, "127.0.0.1", broker.host.port(), kind, request)

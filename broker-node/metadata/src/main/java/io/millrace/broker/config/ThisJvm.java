@@ -1,0 +1,35 @@
+package io.millrace.broker.config;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+
+/** Reads the resources and options of the running JVM, which knows the limits of its container. Thread safe. */
+public final class ThisJvm {
+    private ThisJvm() {}
+
+    public static Machine machine() {
+        Runtime runtime = Runtime.getRuntime();
+        Machine assumed = Machine.of(runtime.availableProcessors(), runtime.maxMemory());
+        long memoryBytes = ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                ? system.getTotalMemorySize()
+                : 0;
+        String direct = flag("MaxDirectMemorySize");
+        long directBytes = direct.isEmpty() ? 0 : Long.parseLong(direct);
+        return new Machine(
+                assumed.cores(),
+                memoryBytes > 0 ? memoryBytes : assumed.memoryBytes(),
+                assumed.heapBytes(),
+                directBytes > 0 ? directBytes : assumed.directLimitBytes());
+    }
+
+    /** Returns the value of a HotSpot flag, or an empty string if this JVM does not have the flag. */
+    public static String flag(String name) {
+        try {
+            HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+            return jvm == null ? "" : jvm.getVMOption(name).getValue();
+        } catch (IllegalArgumentException e) {
+            return "";
+        }
+    }
+}
