@@ -4,7 +4,6 @@ import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.broker.config.ConfigLoader;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.core.Elections;
-import io.millrace.broker.fetch.ReadOrder;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -20,6 +19,7 @@ import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.api.call.ClientLink;
 import io.millrace.kafka.api.call.ClientThrottles;
+import io.millrace.kafka.api.call.ConnectionFetches;
 import io.millrace.kafka.api.call.LastTransaction;
 import io.millrace.kafka.api.call.SeenGaps;
 import io.millrace.kafka.api.call.UnstoredBatches;
@@ -108,7 +108,7 @@ final class ClusterView implements Routes, ClusterHealth {
                 unstored,
                 new AppendOrder(),
                 new SeenGaps(),
-                new ReadOrder(),
+                new ConnectionFetches(),
                 new LastTransaction(),
                 new ClientLink(new ConnectedClient(), new CompletableFuture<>(), reason -> {}),
                 ClientThrottles.NONE,

@@ -11,7 +11,9 @@ import io.millrace.record.InvalidBatchException;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -39,18 +41,16 @@ record FetchAnswers(
     void take(FetchLane lane, FetchLane.Asked asked, FetchResponse response, long now) {
         cluster.onAnswer(lane.broker());
         prefetched.release(asked.reservedBytes());
-        FetchResult[] results = new FetchResult[asked.parts().size()];
-        for (FetchResult each : response.getResultsList()) {
-            if (each.getPart() >= 0 && each.getPart() < results.length) {
-                results[each.getPart()] = each;
-            }
+        if (asked.isOfSession()) {
+            lane.session().answered(response.getInSession());
         }
+        Map<Integer, FetchResult> results = new HashMap<>();
+        response.getResultsList().forEach(each -> results.put(each.getPart(), each));
         Answer answer = new Answer(arrays);
-        for (int i = 0; i < results.length; i++) {
-            FetchLane.Part part = asked.parts().get(i);
+        for (FetchLane.Part part : asked.parts()) {
             if (part.life() == part.partition().life()) {
                 part.partition().answered();
-                take(lane, part.partition(), results[i], answer, now);
+                take(lane, part.partition(), results.get(part.slot()), answer, now);
             }
         }
     }
@@ -61,8 +61,8 @@ record FetchAnswers(
         } else if (result.hasError()) {
             onFault(lane, partition, FaultCodec.decode(result.getError()), now);
         } else if (result.getBatches().isEmpty()) {
-            partition.settle(result.getLogEnd());
-            partition.nothingNew();
+            partition.fetchedNothing(
+                    result.getLogEnd(), settings.readCommitted() ? result.getLastStableOffset() : result.getLogEnd());
         } else {
             ByteBuffer batches = SharedBytes.view(result.getBatches());
             try {
@@ -72,7 +72,7 @@ record FetchAnswers(
                     epoch = each.header().partitionLeaderEpoch();
                     end = Math.max(end, each.header().lastOffset() + 1);
                 }
-                partition.fetched(end, epoch, result.getLogEnd());
+                partition.fetched(end, epoch, result.getLogEnd(), now);
                 answer.add(batches);
                 prefetched.add(new FetchedChunk(partition, partition.life(), batches, end, null, answer));
             } catch (InvalidBatchException e) {

@@ -8,6 +8,7 @@ import io.millrace.client.transport.Unanswered;
 import io.millrace.error.FaultException;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
+import io.millrace.v1.FetchSessionStep;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ final class FetchLane {
     private final Unanswered<Asked> requests = new Unanswered<>();
     private final Pause pause = new Pause();
     private @Nullable TalkStream<FetchRequest, FetchResponse> stream;
+    private final BrokerSession session = new BrokerSession();
     private long closedNumber;
 
     /**
@@ -28,9 +30,10 @@ final class FetchLane {
      *
      * @param waits its partitions are at their end, so the broker responds only when new records arrive
      */
-    record Asked(List<Part> parts, int reservedBytes, long sentNanos, boolean waits) {}
+    record Asked(List<Part> parts, int reservedBytes, long sentNanos, boolean waits, boolean isOfSession) {}
 
-    record Part(PartitionFetch partition, long life) {}
+    /** @param slot the number of the partition in the response */
+    record Part(PartitionFetch partition, long life, int slot) {}
 
     FetchLane(BrokerAddress broker) {
         this.broker = broker;
@@ -43,6 +46,20 @@ final class FetchLane {
     /** Returns whether this lane's broker is known to lead the partition. */
     boolean leads(ClusterView cluster, PartitionId id) {
         return broker.equals(cluster.leader(id.topic(), id.partition()));
+    }
+
+    BrokerSession session() {
+        return session;
+    }
+
+    /** Makes the broker answer the session's request now, so that the next one can add partitions. */
+    void endSessionWait() {
+        TalkStream<FetchRequest, FetchResponse> present = stream;
+        if (present != null && session.endWait()) {
+            present.send(FetchRequest.newBuilder()
+                    .setSession(FetchSessionStep.SESSION_END_WAIT)
+                    .build());
+        }
     }
 
     Pause pause() {
@@ -62,6 +79,7 @@ final class FetchLane {
                 present = open.apply(number);
             } catch (FaultException e) {
                 requests.remove(id);
+                session.answered(false);
                 throw e;
             }
             if (closedNumber == number) {
@@ -84,6 +102,7 @@ final class FetchLane {
     List<Asked> closed(long ofStream) {
         if (requests.isPresent(ofStream)) {
             stream = null;
+            session.answered(false);
             closedNumber = ofStream;
         }
         return requests.closed(ofStream);

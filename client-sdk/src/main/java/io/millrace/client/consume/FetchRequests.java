@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Sends fetch requests to brokers, and cancels the streams of brokers that do not respond. Partitions with more records
  * to read share requests of a limited size, so that several requests are in flight at once. Partitions at their end
- * wait together in one request. Owned by its {@link FetchSession}, and guarded by that session's lock.
+ * wait together in one request of a {@link BrokerSession}.
+ * Owned by its {@link FetchSession}, and guarded by that session's lock.
  */
 final class FetchRequests {
     private static final Logger LOG = LoggerFactory.getLogger(FetchRequests.class);
@@ -37,7 +38,8 @@ final class FetchRequests {
     private static final int CAUGHT_UP_BYTES = 256 << 10;
 
     /**
-     * Maximum number of such requests per broker. Partitions that reach their end later join the next request.
+     * Maximum number of such requests to a broker without a session.
+     * Partitions that reach their end later join the next request.
      * Otherwise thousands of partitions could each wait in their own request, and use memory and capacity of the
      * broker.
      */
@@ -55,6 +57,14 @@ final class FetchRequests {
     private final RandomGenerator random;
     private final Streams streams;
     private final Map<BrokerAddress, FetchLane> lanes = new HashMap<>();
+
+    private enum Purpose {
+        /** The partitions are at their end. */
+        WAIT,
+        CATCH_UP,
+        /** The partitions may be empty, and other ones need the space of the request, so it does not wait. */
+        PROBE
+    }
 
     /** Opens the stream of a lane with the given number. */
     interface Streams {
@@ -76,23 +86,48 @@ final class FetchRequests {
 
     /** Sends all requests that may be sent now. */
     void ask(Collection<PartitionFetch> partitions, long now) {
-        Map<FetchLane, List<PartitionFetch>> behind = new LinkedHashMap<>();
-        Map<FetchLane, List<PartitionFetch>> caughtUp = new LinkedHashMap<>();
+        List<PartitionFetch> behind = new ArrayList<>();
+        List<PartitionFetch> caughtUp = new ArrayList<>();
+        for (PartitionFetch each : partitions) {
+            if (!each.isRequested()) {
+                (each.isCaughtUp() ? caughtUp : behind).add(each);
+            }
+        }
+        Map<FetchLane, List<PartitionFetch>> waiting = byLane(caughtUp, now);
+        // A backlog would take all the space. Waiting requests come first, unless they could do the same.
+        boolean waitsFirst =
+                settings.prefetchBytes() >= settings.fetchBytes() + (long) lanes.size() * MAX_WAITING * CAUGHT_UP_BYTES;
+        if (waitsFirst) {
+            waiting.forEach((lane, parts) -> askCaughtUp(lane, parts, now));
+        }
+        if (prefetched.hasRoom(settings.fetchBytes() / 2)) {
+            behind.sort(PartitionFetch.longestWaitingFirst());
+            byLane(behind, now).forEach((lane, parts) -> askBehind(lane, parts, now));
+        }
+        if (!waitsFirst) {
+            waiting.forEach((lane, parts) -> askCaughtUp(lane, parts, now));
+        }
+    }
+
+    /** Returns the partitions that may be requested now, in their order. */
+    private Map<FetchLane, List<PartitionFetch>> byLane(List<PartitionFetch> partitions, long now) {
+        Map<FetchLane, List<PartitionFetch>> ready = new LinkedHashMap<>();
         for (PartitionFetch each : partitions) {
             BrokerAddress leader = cluster.leader(each.id().topic(), each.id().partition());
             FetchLane lane = lanes.computeIfAbsent(leader != null ? leader : cluster.anyBroker(), FetchLane::new);
             if (each.mayAsk(now, lane.broker(), leader) && !lane.pause().lasts(now)) {
-                (each.isCaughtUp() ? caughtUp : behind)
-                        .computeIfAbsent(lane, any -> new ArrayList<>())
-                        .add(each);
+                ready.computeIfAbsent(lane, any -> new ArrayList<>()).add(each);
             }
         }
-        behind.forEach((lane, parts) -> askBehind(lane, parts, now));
-        caughtUp.forEach((lane, parts) -> {
-            if (lane.waiting() < MAX_WAITING) {
-                send(lane, parts, CAUGHT_UP_BYTES, CAUGHT_UP_BYTES, true, now);
-            }
-        });
+        return ready;
+    }
+
+    private void askCaughtUp(FetchLane lane, List<PartitionFetch> parts, long now) {
+        if (lane.session().isOpen() && lane.session().isInFlight()) {
+            lane.endSessionWait();
+        } else if (lane.waiting() < MAX_WAITING && prefetched.reserve(CAUGHT_UP_BYTES)) {
+            send(lane, parts, CAUGHT_UP_BYTES, CAUGHT_UP_BYTES, Purpose.WAIT, now);
+        }
     }
 
     private void askBehind(FetchLane lane, List<PartitionFetch> parts, long now) {
@@ -101,32 +136,47 @@ final class FetchRequests {
         for (int from = 0; from < parts.size(); from += perRequest) {
             List<PartitionFetch> some = parts.subList(from, Math.min(parts.size(), from + perRequest));
             int bytes = (int) Math.min(settings.fetchBytes(), (long) perPart * some.size());
-            send(lane, some, perPart, bytes, false, now);
+            if (!prefetched.reserve(bytes)) {
+                return;
+            }
+            boolean probes = parts.size() > perRequest && some.stream().noneMatch(PartitionFetch::hasKnownBacklog);
+            send(lane, some, perPart, bytes, probes ? Purpose.PROBE : Purpose.CATCH_UP, now);
         }
     }
 
+    /** Sends a request for whose response there is reserved space. */
     private void send(
-            FetchLane lane, List<PartitionFetch> parts, int partBytes, int maxBytes, boolean waits, long now) {
-        if (!prefetched.reserve(maxBytes)) {
-            return;
-        }
+            FetchLane lane, List<PartitionFetch> parts, int partBytes, int maxBytes, Purpose purpose, long now) {
+        long waitNanos = purpose == Purpose.PROBE ? 0 : settings.maxWaitNanos();
         FetchRequest.Builder request = FetchRequest.newBuilder()
-                .setMaxWaitMillis((int) TimeUnit.NANOSECONDS.toMillis(settings.maxWaitNanos()))
+                .setMaxWaitMillis((int) TimeUnit.NANOSECONDS.toMillis(waitNanos))
                 .setMinBytes(settings.minBytes())
                 .setMaxBytes(maxBytes)
                 .setIsolation(settings.readCommitted() ? Isolation.READ_COMMITTED : Isolation.READ_UNCOMMITTED);
-        List<FetchLane.Part> asked = new ArrayList<>(parts.size());
-        for (PartitionFetch each : parts) {
-            request.addParts(part(each, partBytes));
-            asked.add(new FetchLane.Part(each, each.life()));
-        }
+        boolean waits = purpose == Purpose.WAIT;
+        boolean isOfSession = waits && !cluster.isForwarded() && !lane.session().isInFlight();
+        List<FetchLane.Part> asked = isOfSession
+                ? lane.session().fill(request, parts, each -> part(each, partBytes))
+                : fill(request, parts, partBytes);
         parts.forEach(each -> each.asked(lane.broker(), lane.leads(cluster, each.id()), now));
         try {
-            lane.send(request, new FetchLane.Asked(asked, maxBytes, now, waits), number -> streams.open(lane, number));
+            lane.send(
+                    request,
+                    new FetchLane.Asked(asked, maxBytes, now, waits, isOfSession),
+                    number -> streams.open(lane, number));
         } catch (FaultException e) {
             prefetched.release(maxBytes);
             onUnreachable(lane, parts, e.fault(), now);
         }
+    }
+
+    private List<FetchLane.Part> fill(FetchRequest.Builder request, List<PartitionFetch> parts, int partBytes) {
+        List<FetchLane.Part> asked = new ArrayList<>(parts.size());
+        for (PartitionFetch each : parts) {
+            request.addParts(part(each, partBytes));
+            asked.add(new FetchLane.Part(each, each.life(), asked.size()));
+        }
+        return asked;
     }
 
     private void onUnreachable(FetchLane lane, List<PartitionFetch> parts, Fault why, long now) {
@@ -137,7 +187,7 @@ final class FetchRequests {
         }
     }
 
-    private FetchPart part(PartitionFetch partition, int bytes) {
+    private FetchPart.Builder part(PartitionFetch partition, int bytes) {
         PartitionId id = partition.id();
         FetchPart.Builder part = FetchPart.newBuilder()
                 .setTopic(id.topic())
@@ -155,7 +205,7 @@ final class FetchRequests {
         if (fence != null) {
             part.setFence(fence);
         }
-        return part.build();
+        return part;
     }
 
     void giveUpSilent(long now) {

@@ -3,6 +3,7 @@ package io.millrace.client.consume;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.error.Fault;
 import io.millrace.v1.GroupFence;
+import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,8 @@ final class PartitionFetch {
     /** The leader epoch of the batch that ends before {@link #fetchOffset}; -1: unknown. */
     private int fetchedEpoch = -1;
 
+    private long askedNanos = Long.MIN_VALUE;
+    private long fetchedNanos = Long.MIN_VALUE;
     private boolean requested;
     private boolean caughtUp;
     private boolean paused;
@@ -93,6 +96,10 @@ final class PartitionFetch {
         leaderEpoch = -1;
     }
 
+    boolean isRequested() {
+        return requested;
+    }
+
     /**
      * Returns whether to send a request now. This is not allowed during the pause after a failure, unless a new leader
      * is known since.
@@ -110,6 +117,7 @@ final class PartitionFetch {
             movesLeft = nowNanos - waitUntilNanos >= 0 ? Math.max(movesLeft, 1) : movesLeft - 1;
         }
         askedLeader = leads ? of : null;
+        askedNanos = nowNanos;
         requested = true;
         waiting = false;
     }
@@ -119,12 +127,13 @@ final class PartitionFetch {
         requested = false;
     }
 
-    /** Returns whether the last response was empty or reached the end, so that the next request may have to wait. */
+    /** Returns whether the last response reached the end, so that the next request may have to wait. */
     boolean isCaughtUp() {
         return caughtUp;
     }
 
-    void fetched(long nextOffset, int epoch, long end) {
+    void fetched(long nextOffset, int epoch, long end, long nowNanos) {
+        fetchedNanos = nowNanos;
         fetchOffset = nextOffset;
         fetchedEpoch = epoch;
         caughtUp = nextOffset >= end;
@@ -136,7 +145,24 @@ final class PartitionFetch {
         succeeded();
     }
 
-    void settle(long end) {
+    /** A full response has no records of a partition that is behind. */
+    void fetchedNothing(long end, long readableEnd) {
+        caughtUp = fetchOffset >= readableEnd;
+        settle(end);
+    }
+
+    /** Returns whether a response has shown that there are records to fetch. */
+    boolean hasKnownBacklog() {
+        return fetchOffset < logEnd;
+    }
+
+    /** Orders partitions by how long they have waited for a request, and then for records. */
+    static Comparator<PartitionFetch> longestWaitingFirst() {
+        return Comparator.<PartitionFetch>comparingLong(each -> each.askedNanos)
+                .thenComparingLong(each -> each.fetchedNanos);
+    }
+
+    private void settle(long end) {
         logEnd = end;
         succeeded();
     }

@@ -16,9 +16,13 @@ final class Prefetched {
         this.mostBytes = mostBytes;
     }
 
+    boolean hasRoom(int bytes) {
+        return heldBytes <= 0 || heldBytes + bytes <= mostBytes;
+    }
+
     /** Reserves space for a response; returns false if the limit is reached. One response is always allowed. */
     boolean reserve(int bytes) {
-        if (heldBytes > 0 && heldBytes + bytes > mostBytes) {
+        if (!hasRoom(bytes)) {
             return false;
         }
         heldBytes += bytes;

@@ -11,11 +11,19 @@ import org.jspecify.annotations.Nullable;
 public sealed interface FetchAnswer {
     int part();
 
+    /** Returns the same answer for a part with another index. */
+    FetchAnswer at(int index);
+
     /** Whole batches, possibly none. {@code aborted}: as in {@link io.millrace.replication.ReadBatches}. */
     record Records(
             int part, PartitionStatus status, ByteBuffer batches, long nextOffset, List<AbortedRanges.Range> aborted)
             implements FetchAnswer {
         private static final ByteBuffer NO_BATCHES = ByteBuffer.allocate(0);
+
+        @Override
+        public Records at(int index) {
+            return new Records(index, status, batches, nextOffset, aborted);
+        }
 
         static Records none(int part, PartitionStatus status, long offset) {
             return new Records(part, status, NO_BATCHES, offset, List.of());
@@ -23,5 +31,10 @@ public sealed interface FetchAnswer {
     }
 
     /** @param status the partition's status, if the partition was found */
-    record Failed(int part, Fault fault, @Nullable PartitionStatus status) implements FetchAnswer {}
+    record Failed(int part, Fault fault, @Nullable PartitionStatus status) implements FetchAnswer {
+        @Override
+        public Failed at(int index) {
+            return new Failed(index, fault, status);
+        }
+    }
 }

@@ -15,13 +15,29 @@ import org.jspecify.annotations.Nullable;
  * @param waitNanos maximum wait
  */
 public record FetchQuery(List<Part> parts, int minBytes, int maxBytes, long waitNanos, Isolation isolation) {
+    /** The maximum number of parts of a query, and of a session. */
+    public static final int MAX_PARTS = 10_000;
+
     public FetchQuery {
         parts = List.copyOf(parts);
     }
 
+    FetchQuery withParts(List<Part> others) {
+        return new FetchQuery(others, minBytes, maxBytes, waitNanos, isolation);
+    }
+
+    FetchQuery withoutWait() {
+        return new FetchQuery(parts, minBytes, maxBytes, 0, isolation);
+    }
+
+    /** A partition as the client names it. */
+    public record Key(@Nullable UUID topicId, String topic, int partition) {}
+
     /**
      * @param topicId null: the topic is found by name
      * @param lastEpoch the leader epoch of the batch that the consumer has read before the offset; -1: unknown
+     * @param currentEpoch the part fails unless the partition's leader has this epoch; -1: any
+     * @param slot a number by which the client of a session recognizes the answer
      */
     public record Part(
             @Nullable UUID topicId,
@@ -30,10 +46,16 @@ public record FetchQuery(List<Part> parts, int minBytes, int maxBytes, long wait
             long offset,
             int maxBytes,
             @Nullable Fence fence,
-            int lastEpoch) {
+            int lastEpoch,
+            int currentEpoch,
+            int slot) {
         public Part(
                 @Nullable UUID topicId, String topic, int partition, long offset, int maxBytes, @Nullable Fence fence) {
-            this(topicId, topic, partition, offset, maxBytes, fence, -1);
+            this(topicId, topic, partition, offset, maxBytes, fence, -1, -1, 0);
+        }
+
+        Key key() {
+            return new Key(topicId, topic, partition);
         }
 
         boolean hasPartitionOf(Part other) {

@@ -14,9 +14,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
 
-/** Opens fetch sessions, and finds the offsets of start points. Thread safe. */
+/** Holds what all fetches share, and finds the offsets of start points. Thread safe. */
 public final class Fetches {
-    // Sessions use these, too:
+    // Fetches use these, too:
     final Partitions partitions;
     final Groups groups;
     final LongSupplier nanos;
@@ -26,6 +26,8 @@ public final class Fetches {
     final Set<PendingFetch> waiting = ConcurrentHashMap.newKeySet();
     volatile boolean isStopping;
     volatile boolean hasObjectStore;
+
+    private final FetchStats stats = new FetchStats();
 
     /** Receives a notification for each answer that was read. Must not block or throw. */
     public interface ReadListener {
@@ -74,16 +76,11 @@ public final class Fetches {
     /** @param timestampMillis timestamp of the record at the offset, if the search was by time; else -1 */
     public record FoundOffset(long offset, long timestampMillis, int leaderEpoch, PartitionStatus status) {}
 
-    /**
-     * Creates a session, which {@link PendingFetch#start} starts.
-     *
-     * @param loop the thread of the client's connection, which gets only work that is small and does not block
-     */
-    public PendingFetch open(Caller caller, FetchQuery query, ReadOrder order, Executor loop) {
-        return new PendingFetch(this, caller, query, order, loop);
+    public FetchStats stats() {
+        return stats;
     }
 
-    /** Makes sessions wait for offloaded records, which costs a check of each part. */
+    /** Makes fetches wait for offloaded records, which costs a check of each part. */
     public void expectOffloadedRecords() {
         hasObjectStore = true;
     }
@@ -93,7 +90,7 @@ public final class Fetches {
         return hasObjectStore;
     }
 
-    /** Ends the wait of all sessions, now and in future. */
+    /** Ends the wait of all fetches, now and in future. */
     public void stopWaiting() {
         isStopping = true;
         waiting.forEach(PendingFetch::endWait);

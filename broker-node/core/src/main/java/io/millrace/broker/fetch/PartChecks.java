@@ -1,25 +1,51 @@
 package io.millrace.broker.fetch;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Credential;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.replication.Isolation;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.apply.PartitionTable;
+import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Position;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the partitions of a caller's parts, and checks permissions, group ownership and offsets. Thread safe. */
-record PartChecks(Fetches fetches, Caller caller) {
+record PartChecks(Fetches fetches, Caller caller, Isolation isolation) {
     /** Maximum time for which the search for an unknown group may block a reader's thread. */
     private static final long GROUP_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** What decides whether the caller may read a partition, and in which shard that is. */
+    record Rights(ClusterImage image, Credential credential) {}
+
+    /** The state of a shard on which the checks depend, apart from the bounds of its partitions. */
+    record ShardState(Leadership leadership, boolean isAvailable, long ownerChanges) {}
+
+    Rights rights() {
+        return new Rights(fetches.partitions.image(), caller.login().credential());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // both are immutable, and a comparison of images would visit all topics
+    boolean hasStill(Rights earlier) {
+        return earlier.image() == fetches.partitions.image()
+                && earlier.credential() == caller.login().credential();
+    }
+
+    ShardState state(Shard shard, boolean hasFences) {
+        return new ShardState(shard.leadership(), shard.unavailable() == null, hasFences ? shard.ownerChanges() : 0);
+    }
 
     Place place(FetchQuery.Part part) {
         Place place = fetches.partitions.place(caller, part.topicId(), part.topic(), part.partition());
@@ -27,7 +53,23 @@ record PartChecks(Fetches fetches, Caller caller) {
         if (part.fence() != null) {
             caller.require(Operation.READ, Resource.group(part.fence().group()));
         }
+        if (part.currentEpoch() >= 0) {
+            checkEpoch(place, part.currentEpoch());
+        }
         return place;
+    }
+
+    private void checkEpoch(Place place, int expected) {
+        List<Topic.Link> chain =
+                place.topic().partitions().get(place.id().number()).chain();
+        long epoch = chain.get(chain.size() - 1).epochBase()
+                + fetches.partitions.leader(place.shard().id()).term();
+        if (epoch != expected) {
+            throw Faults.failed(
+                    ErrorCode.NOT_LEADER,
+                    place.resource(),
+                    "The leader epoch is " + epoch + ", not " + expected + ". Refresh the metadata.");
+        }
     }
 
     /** Returns the status without any check, and with records that have expired. Does not block. */

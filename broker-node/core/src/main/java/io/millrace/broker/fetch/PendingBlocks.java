@@ -25,10 +25,9 @@ final class PendingBlocks {
     }
 
     /** Returns false if memory shows that the query waits for no block. Does not block. */
-    static boolean arePossible(FetchQuery query, int first, PartChecks checks) {
+    static boolean arePossible(FetchQuery query, PartChecks checks) {
         return !lacking(
                         query,
-                        first,
                         checks,
                         1,
                         (part, place) -> place.shard().mayNeedBlock(place.id(), part.offset()) ? part : null)
@@ -36,8 +35,8 @@ final class PendingBlocks {
     }
 
     /** Begins to load the blocks that parts lack. Reads the index. */
-    static PendingBlocks request(FetchQuery query, int first, PartChecks checks) {
-        return new PendingBlocks(lacking(query, first, checks, Integer.MAX_VALUE, (part, place) -> {
+    static PendingBlocks request(FetchQuery query, PartChecks checks) {
+        return new PendingBlocks(lacking(query, checks, Integer.MAX_VALUE, (part, place) -> {
             BlockPendingException pending = place.shard().requestBlock(place.id(), part.offset());
             return pending == null ? null : pending.attempt();
         }));
@@ -48,16 +47,13 @@ final class PendingBlocks {
      * requests the blocks of later parts if it reaches them.
      */
     private static <T> IdentityHashMap<FetchQuery.Part, T> lacking(
-            FetchQuery query,
-            int first,
-            PartChecks checks,
-            int maxParts,
-            BiFunction<FetchQuery.Part, Place, @Nullable T> lack) {
+            FetchQuery query, PartChecks checks, int maxParts, BiFunction<FetchQuery.Part, Place, @Nullable T> lack) {
+
         IdentityHashMap<FetchQuery.Part, T> found = new IdentityHashMap<>();
         List<FetchQuery.Part> parts = query.parts();
         long readyBytes = 0;
         for (int turn = 0; turn < parts.size() && readyBytes < query.minBytes() && found.size() < maxParts; turn++) {
-            FetchQuery.Part part = parts.get((first + turn) % parts.size());
+            FetchQuery.Part part = parts.get(turn);
             try {
                 Place place = checks.place(part);
                 T missing = lack.apply(part, place);

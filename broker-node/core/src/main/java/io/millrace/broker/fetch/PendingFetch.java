@@ -1,13 +1,11 @@
 package io.millrace.broker.fetch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.error.FaultException;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.PartitionWatch;
 import io.millrace.replication.extent.BlockPendingException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -15,55 +13,62 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One query of a consumer, from the request to the answer, in two phases. <em>Waiting</em> holds no memory. The fetch
- * watches its partitions, and notifies once that it is readable. That is when about {@code minBytes} are available, a
- * part has an error, or the time is over. <em>Reading</em> reads the records, when the front-end has memory for the
- * answer.
+ * One fetch of a {@link FetchSession}, from the request to the answer, in two phases. <em>Waiting</em> holds no buffer.
+ * The fetch notifies once that it is readable. That is when about {@code minBytes} are available, a part has an error,
+ * or the time is over. <em>Reading</em> reads the records, when the front-end has memory for the answer.
  *
  * <p>Offloaded records count as available once their block is in memory. The fetch waits a second for that, whatever
  * the query's wait is. A part whose block is still being loaded gets no records.
  *
- * <p>Thread safe; no method blocks. Watches call on apply threads, which only wake the event loop of the connection. A
- * small query is checked and read there, as far as memory has the answer. Everything else runs on the reader threads.
+ * <p>Thread safe; no method blocks. Watches call on apply threads, which only wake the event loop of the connection. If
+ * few partitions are active, they are checked and read there, as far as memory has the answer. Everything else runs on
+ * the reader threads.
  */
 public final class PendingFetch {
     private final Fetches fetches;
     private final PartChecks checks;
-    private final ReadOrder order;
-    private final int first;
+    private final FetchSession session;
     private final FetchQuery query;
+
+    /** Null for an incremental fetch. */
+    private final @Nullable ReadOrder order;
+
     private final AtomicBoolean isReadable = new AtomicBoolean();
     private final Executor loop;
     private final Check quickCheck;
     private final Check fullCheck;
     private final Object lock = new Object();
-    private volatile boolean isAbandoned;
+
+    /** Whether the fetch was answered or abandoned. The session then belongs to the next one. Set under the lock. */
+    private final AtomicBoolean hasEnded = new AtomicBoolean();
+
     private volatile PendingBlocks pending = PendingBlocks.NONE;
 
     /** Null before the start. */
     private volatile @Nullable Runnable onReadable;
 
     @GuardedBy("lock")
-    private final List<PartitionWatch> watches = new ArrayList<>();
+    private @Nullable PartitionWatch blocks;
 
     @GuardedBy("lock")
     private @Nullable ScheduledFuture<?> timer;
 
     @GuardedBy("lock")
-    private boolean isClosed;
+    private boolean isWaitOver;
 
-    PendingFetch(Fetches fetches, Caller caller, FetchQuery query, ReadOrder order, Executor loop) {
-        this.fetches = fetches;
-        this.checks = new PartChecks(fetches, caller);
-        this.order = order;
-        this.first = order.first(query.parts());
+    PendingFetch(PartChecks checks, FetchSession session, FetchQuery query, @Nullable ReadOrder order, Executor loop) {
+        this.fetches = checks.fetches();
+        this.checks = checks;
+        this.session = session;
         this.query = query;
-        this.loop = isSmall() ? loop : fetches.executor;
-        this.quickCheck = new Check(this.loop, this::checkInMemory);
+        this.order = order;
+        this.loop = loop;
+        this.quickCheck = new Check(task -> loop.execute(() -> runHereIfSmall(task)), this::checkInMemory);
         this.fullCheck = new Check(fetches.executor, this::checkFully);
     }
 
@@ -93,8 +98,16 @@ public final class PendingFetch {
         }
     }
 
-    private boolean isSmall() {
-        return query.parts().size() <= QueryReader.MAX_LOOP_PARTS;
+    private void runHereIfSmall(Runnable task) {
+        if (session.activeCount() <= QueryReader.MAX_LOOP_PARTS) {
+            task.run();
+        } else {
+            fetches.executor.execute(task);
+        }
+    }
+
+    private List<FetchQuery.Part> activeParts() {
+        return session.visit().parts();
     }
 
     /**
@@ -104,17 +117,19 @@ public final class PendingFetch {
     public void start(Runnable whenReadable) {
         onReadable = whenReadable;
         fetches.waiting.add(this);
-        if (isAbandoned) {
+
+        if (hasEnded.get()) {
             fetches.waiting.remove(this);
-        } else if (isSmall()) {
-            begin();
         } else {
-            fetches.executor.execute(this::begin);
+            runHereIfSmall(this::begin);
         }
     }
 
     private void begin() {
-        if (fetches.hasObjectStore && PendingBlocks.arePossible(query, first, checks)) {
+        if (session.isKept()) {
+            session.watch(); // only a partition that was watched before its read can become idle
+        }
+        if (fetches.hasObjectStore && PendingBlocks.arePossible(query.withParts(activeParts()), checks)) {
             fetches.executor.execute(this::requestBlocks);
         } else {
             waitFor(query.waitNanos());
@@ -122,60 +137,35 @@ public final class PendingFetch {
     }
 
     private void requestBlocks() {
-        pending = PendingBlocks.request(query, first, checks);
-        if (pending.isEmpty()) {
-            waitFor(query.waitNanos());
-        } else if (keep(pending.watch(() -> loop.execute(this::endWait)))) {
-            waitFor(BlockPendingException.RETRY_NANOS);
-        }
+        pending = PendingBlocks.request(query.withParts(activeParts()), checks);
+        waitFor(pending.isEmpty() ? query.waitNanos() : BlockPendingException.RETRY_NANOS);
     }
 
     private void waitFor(long waitNanos) {
-        if (fetches.isStopping || waitNanos <= 0 || hasEnough((part, place) -> PartChecks.storedStatus(place))) {
+        if (fetches.isStopping || waitNanos <= 0 || hasEnoughStored(activeParts())) {
             endWait();
             return;
         }
-        watchAll();
+        Runnable end = () -> loop.execute(this::endWait);
         synchronized (lock) {
-            if (!isClosed) {
-                timer = fetches.timers.schedule(() -> loop.execute(this::endWait), waitNanos, TimeUnit.NANOSECONDS);
-            }
-        }
-        // Check again, since no watch reported records that arrived after the first check and before the watch.
-        checkInMemory();
-    }
-
-    private void watchAll() {
-        for (FetchQuery.Part part : query.parts()) {
-            try {
-                Place place = checks.place(part);
-                if (!keep(place.shard().watch(place.id(), quickCheck::submit))) {
-                    return;
-                }
-            } catch (FaultException e) {
-                // The next read returns the part's fault.
-                endWait();
+            if (isWaitOver) {
                 return;
             }
+            session.onChange(quickCheck::submit);
+            timer = fetches.timers.schedule(end, waitNanos, TimeUnit.NANOSECONDS);
+            blocks = pending.isEmpty() ? null : pending.watch(end);
         }
-    }
-
-    /** Keeps a watch until the wait ends. False: it has ended, and the watch is closed. */
-    private boolean keep(PartitionWatch watch) {
-        synchronized (lock) {
-            if (!isClosed) {
-                return watches.add(watch);
-            }
-        }
-        watch.close();
-        return false;
+        // Check again, since no watch reported records that arrived after the first check.
+        checkInMemory();
     }
 
     /** Ends the wait if there are enough records. If memory cannot rule out a fault, a reader thread looks for it. */
     private void checkInMemory() {
-        if (hasEnough((part, place) -> PartChecks.storedStatus(place))) {
+        boolean mayWait = session.watch();
+        List<FetchQuery.Part> parts = activeParts();
+        if (!mayWait || hasEnoughStored(parts)) {
             endWait();
-        } else if (!query.parts().stream().allMatch(this::isValidInMemory)) {
+        } else if (!parts.stream().allMatch(this::isValidInMemory)) {
             fullCheck.submit();
         }
     }
@@ -189,7 +179,7 @@ public final class PendingFetch {
     }
 
     private void checkFully() {
-        if (hasEnough(checks::checkedStatus)) {
+        if (hasEnough(activeParts(), checks::checkedStatus)) {
             endWait();
         }
     }
@@ -198,39 +188,57 @@ public final class PendingFetch {
     public void endWait() {
         Runnable receiver = onReadable;
         if (receiver != null && isReadable.compareAndSet(false, true)) {
-            close();
+            stopWaiting();
             receiver.run();
         }
     }
 
-    /** Ends a fetch whose answer is not needed any more. */
+    /** Ends a fetch that will not be read, or whose answer is not needed any more. */
     public void abandon() {
-        isAbandoned = true;
-        close();
+        stopWaiting();
+        synchronized (lock) {
+            hasEnded.set(true);
+        }
+        fetches.waiting.remove(this); // a concurrent start may have added it
     }
 
-    private void close() {
-        List<PartitionWatch> open;
+    /** Returns whether the fetch has ended, without a reference that would keep its request in memory. */
+    BooleanSupplier ended() {
+        return hasEnded::get;
+    }
+
+    private void stopWaiting() {
         synchronized (lock) {
-            isClosed = true;
-            open = List.copyOf(watches);
-            watches.clear();
+            if (isWaitOver) {
+                return;
+            }
+            isWaitOver = true;
+            session.onChange(null);
             if (timer != null) {
                 timer.cancel(false);
-                timer = null;
+            }
+            if (blocks != null) {
+                blocks.close();
             }
         }
-        open.forEach(PartitionWatch::close);
+        if (!session.isKept()) {
+            session.close();
+        }
         fetches.waiting.remove(this);
+    }
+
+    private boolean hasEnoughStored(List<FetchQuery.Part> parts) {
+        return hasEnough(parts, (part, place) -> PartChecks.storedStatus(place));
     }
 
     /**
      * Whether enough bytes are available, estimated from the partition's mean record size. It is exact for whether
      * there are any records. A fault counts as enough.
      */
-    private boolean hasEnough(BiFunction<FetchQuery.Part, Place, PartitionStatus> statuses) {
+    private boolean hasEnough(
+            List<FetchQuery.Part> parts, BiFunction<FetchQuery.Part, Place, PartitionStatus> statuses) {
         long bytes = 0;
-        for (FetchQuery.Part part : query.parts()) {
+        for (FetchQuery.Part part : parts) {
             try {
                 PartitionStatus status = statuses.apply(part, checks.place(part));
                 bytes += pending.has(part) ? 0 : part.backlogBytes(status, query.isolation());
@@ -248,7 +256,7 @@ public final class PendingFetch {
     public long availableBytes() {
         return Math.min(
                 query.maxBytes(),
-                query.parts().stream().mapToLong(this::availableBytes).sum());
+                activeParts().stream().mapToLong(this::availableBytes).sum());
     }
 
     private long availableBytes(FetchQuery.Part part) {
@@ -260,15 +268,32 @@ public final class PendingFetch {
         }
     }
 
-    /** Reads the available records, as {@link QueryReader} describes. */
+    /**
+     * Reads the available records, as {@link QueryReader} describes. If the result has {@link FetchResult#neededBytes}, the
+     * caller reads again or abandons the fetch.
+     */
     public <T> CompletableFuture<T> read(int allowedBytes, Function<FetchResult, T> respond) {
-        List<FetchQuery.Part> parts = query.parts();
-        return new QueryReader(fetches, checks, query, first, allowedBytes, () -> isAbandoned).read(result -> {
-            int served = result.servedParts();
-            if (served > 0) {
-                order.advance(parts, served == parts.size() ? null : parts.get((first + served) % parts.size()));
+        FetchSession.Visit visit = session.visit();
+        return new QueryReader(fetches, checks, query.withParts(visit.parts()), allowedBytes, ended())
+                .read(read -> respond.apply(read.neededBytes() > 0 ? read : finish(visit, read)));
+    }
+
+    private FetchResult finish(FetchSession.Visit visit, FetchResult read) {
+        synchronized (lock) {
+            if (hasEnded.get()) {
+                return new FetchResult(List.of(), List.of(), 0, 0);
             }
-            return respond.apply(result);
-        });
+            FetchResult result = order == null
+                    ? session.incrementalResult(visit, read)
+                    : session.fullResult(visit, read, query.parts());
+            if (order != null) {
+                int served = read.servedParts();
+                order.advance(
+                        query.parts(),
+                        served < read.parts().size() ? read.parts().get(served) : null);
+            }
+            hasEnded.set(true);
+            return result;
+        }
     }
 }

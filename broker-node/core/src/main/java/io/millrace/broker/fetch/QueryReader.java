@@ -20,17 +20,12 @@ import org.jspecify.annotations.Nullable;
  * Reads the parts of a query until the response is full, which is when a batch does not fit. The remaining parts get only
  * their status, from memory. Thread safe; no method blocks.
  *
- * @param first the index of the part to read first. The parts before it follow the last one
  * @param allowedBytes the memory for the records. The first batch may exceed the query's limits, but not this one
  * @param isAbandoned whether the answer is not needed any more; nothing is read then
  */
 record QueryReader(
-        Fetches fetches,
-        PartChecks checks,
-        FetchQuery query,
-        int first,
-        int allowedBytes,
-        BooleanSupplier isAbandoned) {
+        Fetches fetches, PartChecks checks, FetchQuery query, int allowedBytes, BooleanSupplier isAbandoned) {
+
     /** Maximum number of parts of a query that an event loop checks and reads. */
     static final int MAX_LOOP_PARTS = 128;
 
@@ -53,26 +48,25 @@ record QueryReader(
     /** Returns null if it may not block, and memory does not have the whole answer. */
     private @Nullable FetchResult readParts(boolean mayBlock) {
         if (isAbandoned.getAsBoolean()) {
-            return new FetchResult(List.of(), 0, 0);
+            return new FetchResult(query.parts(), List.of(), 0, 0);
         }
         long begun = fetches.nanos.getAsLong();
         FetchAnswer[] answers = new FetchAnswer[query.parts().size()];
         int limit = Math.min(query.maxBytes(), allowedBytes);
         int bytes = 0;
         int served = answers.length;
-        for (int turn = 0; turn < answers.length; turn++) {
-            int i = (first + turn) % answers.length;
+        for (int i = 0; i < answers.length; i++) {
             FetchQuery.Part part = query.parts().get(i);
             PartitionStatus status = null;
             try {
                 Place place = checks.place(part);
-                status = turn >= served
+                status = i >= served
                         ? checks.unreadStatus(part, place, mayBlock)
                         : mayBlock ? checks.checkedStatus(part, place) : checks.statusInMemory(part, place);
                 if (status == null) {
                     return null;
                 }
-                if (turn >= served || part.offset() >= query.isolation().end(status)) {
+                if (i >= served || part.offset() >= query.isolation().end(status)) {
                     answers[i] = FetchAnswer.Records.none(i, status, part.offset());
                     continue;
                 }
@@ -81,13 +75,13 @@ record QueryReader(
                     return null;
                 }
                 if (bytes == 0 && read.withheldBytes() > 0) {
-                    return new FetchResult(List.of(), read.withheldBytes(), 0);
+                    return new FetchResult(query.parts(), List.of(), read.withheldBytes(), 0);
                 }
                 bytes += read.batches().remaining();
                 if (read.withheldBytes() > 0) {
-                    served = turn;
+                    served = i;
                 } else if (bytes >= limit) {
-                    served = turn + 1;
+                    served = i + 1;
                 }
                 answers[i] = new FetchAnswer.Records(
                         i, read.status(), trimmed(read.batches()), read.nextOffset(), read.aborted());
@@ -104,7 +98,7 @@ record QueryReader(
         if (bytes > 0) {
             fetches.listener.read(bytes, fetches.nanos.getAsLong() - begun);
         }
-        return new FetchResult(List.of(answers), 0, served);
+        return new FetchResult(query.parts(), List.of(answers), 0, served);
     }
 
     /**

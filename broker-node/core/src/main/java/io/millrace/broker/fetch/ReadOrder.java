@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Remembers where the full responses of one client ended, so that its next fetch begins there. No partition starves, even
  * if the client always lists them in the same order. Thread safe.
  */
-public final class ReadOrder {
+final class ReadOrder {
     /** A client may have this many fetches of different partitions in flight. */
     private static final int MAX_STOPS = 16;
 

@@ -3,6 +3,7 @@ package io.millrace.broker.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Groups;
@@ -10,6 +11,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.replication.Isolation;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.List;
@@ -37,11 +39,12 @@ final class FetchesTest {
 
     private static PendingFetch open(Fetches fetches) {
         FetchQuery.Part part = new FetchQuery.Part(null, "nowhere", 0, 0, 100, null);
-        return fetches.open(
-                Caller.BROKER,
-                new FetchQuery(List.of(part), 1, 100, 1_000_000_000, Isolation.COMMITTED),
-                new ReadOrder(),
-                Runnable::run);
+        return client(fetches)
+                .full(Caller.BROKER, new FetchQuery(List.of(part), 1, 100, 1_000_000_000, Isolation.COMMITTED));
+    }
+
+    private static ClientFetches client(Fetches fetches) {
+        return new ClientFetches(fetches, new Admission(64 << 20, 1, Duration.ofMinutes(1)), Runnable::run);
     }
 
     @AfterEach
@@ -60,12 +63,8 @@ final class FetchesTest {
     void aReadOfManyPartitionsBeginsOnAReaderThread() {
         FetchQuery.Part part = new FetchQuery.Part(null, "nowhere", 0, 0, 100, null);
         List<FetchQuery.Part> parts = Collections.nCopies(QueryReader.MAX_LOOP_PARTS + 1, part);
-        fetches()
-                .open(
-                        Caller.BROKER,
-                        new FetchQuery(parts, 1, 100, 1_000_000_000, Isolation.COMMITTED),
-                        new ReadOrder(),
-                        Runnable::run)
+        client(fetches())
+                .full(Caller.BROKER, new FetchQuery(parts, 1, 100, 1_000_000_000, Isolation.COMMITTED))
                 .start(readable::incrementAndGet);
         assertThat(readable).hasValue(0);
         assertThat(handedOver).hasSize(1);

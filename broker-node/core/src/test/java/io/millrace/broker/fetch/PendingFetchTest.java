@@ -2,8 +2,11 @@ package io.millrace.broker.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Lane;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
@@ -49,6 +52,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -64,6 +68,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +76,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a fetch reads of the disk, and on which thread. */
+/** Which partitions a fetch visits, what it reads of the disk, and on which thread. */
 final class PendingFetchTest {
     private static final UUID TOPIC = new UUID(1, 1);
     private static final int PARTITIONS = 100;
@@ -86,7 +91,10 @@ final class PendingFetchTest {
     private final Queue<Runnable> readers = new ConcurrentLinkedQueue<>();
     private final MemoryPartitionIndex index = new MemoryPartitionIndex();
     private final AtomicLong indexViews = new AtomicLong();
-    private final ReadOrder order = new ReadOrder();
+    private final AtomicLong shardLookups = new AtomicLong();
+    private final AtomicReference<ClusterImage> image = new AtomicReference<>(image(TOPIC));
+    private final Admission admission = new Admission(1 << 20, 1, Duration.ofMinutes(1));
+    private final ClientFetches client;
     private final ShardLog log;
     private final Shard shard;
     private final Fetches fetches;
@@ -114,8 +122,13 @@ final class PendingFetchTest {
                         .mapToObj(number -> new ShardCommand.NewPartition(new PartitionId(TOPIC, number), 0, 0))
                         .toList()),
                 deadline()));
-        ClusterImage image = image();
-        Partitions partitions = new Partitions(() -> image, id -> shard, Routes.alone(1, id -> shard.leadership()));
+        Partitions partitions = new Partitions(
+                image::get,
+                id -> {
+                    shardLookups.incrementAndGet();
+                    return shard;
+                },
+                Routes.alone(1, id -> shard.leadership()));
         ShardCommands commands =
                 new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime);
         fetches = new Fetches(
@@ -125,6 +138,7 @@ final class PendingFetchTest {
                 readers::add,
                 timers,
                 Fetches.ReadListener.NONE);
+        client = new ClientFetches(fetches, admission, loop::add);
     }
 
     @AfterEach
@@ -219,14 +233,9 @@ final class PendingFetchTest {
         List<FetchQuery.Part> parts = IntStream.range(0, 2)
                 .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
                 .toList();
-        PendingFetch session = fetches.open(
-                Caller.BROKER,
-                new FetchQuery(parts, 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED),
-                order,
-                loop::add);
-        CompletableFuture<PendingFetch> readable = new CompletableFuture<>();
-        session.start(() -> readable.complete(session));
-        CompletableFuture<FetchResult> result = readable.thenCompose(same -> same.read(MAX_BYTES, read -> read));
+        PendingFetch session = client.alone(
+                Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED));
+        CompletableFuture<FetchResult> result = started(session);
 
         run(readers);
 
@@ -290,14 +299,10 @@ final class PendingFetchTest {
     /** Waits for records of the first partition, and reads them, as a front-end does. */
     private CompletableFuture<FetchResult> fetch(long offset, FetchQuery.@Nullable Fence fence) {
         FetchQuery.Part part = new FetchQuery.Part(null, "t", 0, offset, MAX_BYTES, fence);
-        PendingFetch session = fetches.open(
+        PendingFetch session = client.alone(
                 Caller.BROKER,
-                new FetchQuery(List.of(part), 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED),
-                order,
-                loop::add);
-        CompletableFuture<PendingFetch> readable = new CompletableFuture<>();
-        session.start(() -> readable.complete(session));
-        return readable.thenCompose(same -> same.read(MAX_BYTES, result -> result));
+                new FetchQuery(List.of(part), 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED));
+        return started(session);
     }
 
     /** Checks that only a reader thread completes a fetch. */
@@ -333,8 +338,7 @@ final class PendingFetchTest {
         List<FetchQuery.Part> parts = IntStream.range(0, PARTITIONS)
                 .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
                 .toList();
-        PendingFetch session = fetches.open(
-                Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED), order, loop::add);
+        PendingFetch session = client.alone(Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED));
 
         List<FetchAnswer> answers = join(onReader(session.read(Integer.MAX_VALUE, result -> result)))
                 .answers();
@@ -363,11 +367,9 @@ final class PendingFetchTest {
         }
         for (int turn = 0; turn <= parts.size(); turn++) {
             indexViews.set(0);
-            PendingFetch fetch = fetches.open(
-                    Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED), order, loop::add);
-            CompletableFuture<PendingFetch> readable = new CompletableFuture<>();
-            fetch.start(() -> readable.complete(fetch));
-            CompletableFuture<FetchResult> result = readable.thenCompose(same -> same.read(MAX_BYTES, read -> read));
+            PendingFetch fetch =
+                    client.alone(Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED));
+            CompletableFuture<FetchResult> result = started(fetch);
             run(readers);
 
             assertThat(join(result).answers())
@@ -379,18 +381,203 @@ final class PendingFetchTest {
         }
     }
 
-    private void append(int number, int valueBytes) {
-        BatchBuilder builder = new BatchBuilder(valueBytes + 100);
-        builder.append(1_000, null, new byte[valueBytes]);
-        join(shard.append(new PartitionId(TOPIC, number), builder.build(Compression.NONE), deadline()));
+    @Test
+    void anIdlePartitionCostsAFetchOfASessionNothing() {
+        assertThat(answered(client.open(Caller.BROKER, now(parts(PARTITIONS))))).hasSize(PARTITIONS);
+        shardLookups.set(0);
+        indexViews.set(0);
+        assertThat(answered(update(now(List.of())))).isEmpty();
+
+        CompletableFuture<FetchResult> result = started(update(waiting(List.of(), 1)));
+        assertThat(shardLookups).hasValue(0);
+        assertThat(indexViews).hasValue(0);
+        append(42, 10);
+
+        assertThat(answered(result)).containsOnlyKeys(42);
+        assertThat(shardLookups).hasValueLessThanOrEqualTo(3);
+        assertThat(answered(update(now(List.of()))))
+                .as("until the client advances")
+                .containsOnlyKeys(42);
+        assertThat(answered(update(now(List.of(part(42, 1)))))).isEmpty();
     }
 
-    private static ClusterImage image() {
+    @Test
+    void repeatedFullFetchesVisitOnlyChangedPartitions() {
+        List<FetchQuery.Part> parts = parts(PARTITIONS);
+        answered(client.full(Caller.BROKER, now(parts)));
+        shardLookups.set(0);
+        Collections.reverse(parts);
+
+        CompletableFuture<FetchResult> result = started(client.full(Caller.BROKER, waiting(parts, 1)));
+        append(42, 10);
+
+        assertThat(withRecords(answered(result))).containsExactly(42);
+        assertThat(join(result).answers()).hasSize(PARTITIONS);
+        assertThat(shardLookups).hasValueLessThanOrEqualTo(3);
+        parts.add(part(42, 1));
+        assertThat(answered(client.full(Caller.BROKER, now(parts))))
+                .as("a repeated partition")
+                .hasSize(PARTITIONS);
+        assertThat(shard.stats().watchers()).isZero();
+    }
+
+    @Test
+    void thePartitionsOfASessionTakeTurns() {
+        IntStream.range(0, 5).forEach(number -> append(number, VALUE_BYTES));
+        List<Integer> served = new ArrayList<>(withRecords(answered(client.open(Caller.BROKER, now(parts(20))))));
+        for (int i = 0; i < 6; i++) {
+            served.addAll(withRecords(answered(update(now(List.of())))));
+        }
+
+        assertThat(served).containsExactly(0, 1, 2, 3, 4, 0, 1);
+    }
+
+    @Test
+    void theMinimumBytesOfASessionAddUpOverItsPartitions() {
+        answered(client.open(Caller.BROKER, now(parts(20))));
+        append(1, 1_000);
+        CompletableFuture<FetchResult> result = started(update(waiting(List.of(), 3_000)));
+        append(2, 1_000);
+        run(loop);
+        run(readers);
+        assertThat(result).isNotDone();
+
+        append(3, 1_000);
+
+        assertThat(withRecords(answered(result))).containsExactly(1, 2, 3);
+    }
+
+    @Test
+    void anIdlePartitionReportsANewLogStartOnce() {
+        append(0, 10);
+        answered(client.open(Caller.BROKER, now(List.of(part(0, 1), part(1, 0)))));
+
+        join(shard.execute(new ShardCommand.TrimPartition(new PartitionId(TOPIC, 0), 1), deadline()));
+
+        assertThat(answered(update(now(List.of())))).containsOnlyKeys(0);
+        assertThat(answered(update(now(List.of())))).isEmpty();
+    }
+
+    @Test
+    void theOwnerOfAnIdlePartitionIsFenced() {
+        UUID group = fetches.groups.withoutMembers(Caller.BROKER.qualify("g"), deadline());
+        FetchQuery.Fence fence = new FetchQuery.Fence("g", claim(0, group, new UUID(2, 1)));
+        answered(client.open(Caller.BROKER, now(List.of(new FetchQuery.Part(null, "t", 0, 0, MAX_BYTES, fence)))));
+
+        claim(0, group, new UUID(2, 2));
+
+        assertThat(code(onReader(started(update(waiting(List.of(), 1)))))).isEqualTo(ErrorCode.FENCED);
+    }
+
+    @Test
+    void anotherCallerHasNoneOfTheRightsOfASession() {
+        answered(client.open(Caller.BROKER, now(parts(1))));
+
+        PendingFetch fetch = Objects.requireNonNull(client.update(Caller.UNKNOWN, waiting(List.of(), 1), List.of()));
+
+        assertThat(code(onReader(started(fetch)))).isEqualTo(ErrorCode.NOT_AUTHORIZED);
+    }
+
+    @Test
+    void aSessionFollowsANameToTheTopicThatWasCreatedAgain() {
+        answered(client.open(Caller.BROKER, now(parts(1))));
+        PartitionId next = new PartitionId(new UUID(1, 2), 0);
+        join(shard.execute(
+                new ShardCommand.CreatePartitions(List.of(new ShardCommand.NewPartition(next, 0, 0))), deadline()));
+        image.set(image(next.topic()));
+
+        CompletableFuture<FetchResult> result = started(update(waiting(List.of(), 1)));
+        append(next, 10);
+
+        assertThat(withRecords(answered(result))).containsExactly(0);
+        assertThat(shard.stats().watchers()).isEqualTo(1);
+    }
+
+    @Test
+    void aClientWithoutSessionMemoryIsServedByFullFetches() {
+        answered(client.open(Caller.BROKER, now(parts(PARTITIONS))));
+        try (ClientFetches second = new ClientFetches(fetches, admission, loop::add);
+                ClientFetches third = new ClientFetches(fetches, admission, loop::add)) {
+            answered(second.open(Caller.BROKER, now(parts(PARTITIONS))));
+            assertThat(answered(third.open(Caller.BROKER, now(parts(PARTITIONS)))))
+                    .hasSize(PARTITIONS);
+            assertThat(third.hasSession()).isFalse();
+        }
+
+        assertThat(client.update(Caller.BROKER, now(parts(1_000)), List.of())).isNull();
+
+        assertThat(admission.usedBytes(Lane.SESSION)).isZero();
+        assertThat(shard.stats().watchers()).isZero();
+    }
+
+    private PendingFetch update(FetchQuery changes) {
+        return Objects.requireNonNull(client.update(Caller.BROKER, changes, List.of()));
+    }
+
+    private static FetchQuery.Part part(int number, long offset) {
+        return new FetchQuery.Part(null, "t", number, offset, MAX_BYTES, null);
+    }
+
+    private static List<FetchQuery.Part> parts(int count) {
+        return new ArrayList<>(
+                IntStream.range(0, count).mapToObj(number -> part(number, 0)).toList());
+    }
+
+    private static FetchQuery waiting(List<FetchQuery.Part> parts, int minBytes) {
+        return new FetchQuery(parts, minBytes, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED);
+    }
+
+    private static FetchQuery now(List<FetchQuery.Part> parts) {
+        return waiting(parts, 1).withoutWait();
+    }
+
+    private static CompletableFuture<FetchResult> started(PendingFetch fetch) {
+        CompletableFuture<PendingFetch> readable = new CompletableFuture<>();
+        fetch.start(() -> readable.complete(fetch));
+        return readable.thenCompose(same -> same.read(MAX_BYTES, result -> result));
+    }
+
+    @CanIgnoreReturnValue
+    private Map<Integer, FetchAnswer> answered(PendingFetch fetch) {
+        return answered(started(fetch));
+    }
+
+    /** Returns the answers by partition. */
+    private Map<Integer, FetchAnswer> answered(CompletableFuture<FetchResult> future) {
+        run(loop);
+        run(readers);
+        assertThat(future).isDone();
+        FetchResult result = join(future);
+        Map<Integer, FetchAnswer> answers = new TreeMap<>();
+        result.answers()
+                .forEach(answer -> answers.put(result.parts().get(answer.part()).partition(), answer));
+        return answers;
+    }
+
+    private static List<Integer> withRecords(Map<Integer, FetchAnswer> answers) {
+        return answers.entrySet().stream()
+                .filter(each ->
+                        ((FetchAnswer.Records) each.getValue()).batches().hasRemaining())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    private void append(int number, int valueBytes) {
+        append(new PartitionId(TOPIC, number), valueBytes);
+    }
+
+    private void append(PartitionId partition, int valueBytes) {
+        BatchBuilder builder = new BatchBuilder(valueBytes + 100);
+        builder.append(1_000, null, new byte[valueBytes]);
+        join(shard.append(partition, builder.build(Compression.NONE), deadline()));
+    }
+
+    private static ClusterImage image(UUID topicId) {
         List<Topic.Partition> chains = KeyRange.divide(PARTITIONS).stream()
                 .map(range -> new Topic.Partition(range, List.of(), List.of(new Topic.Link(1, 0, 0))))
                 .toList();
         Topic topic = new Topic(
-                TOPIC,
+                topicId,
                 Namespace.DEFAULT,
                 "t",
                 Topic.State.LIVE,

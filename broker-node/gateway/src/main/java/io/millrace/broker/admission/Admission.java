@@ -42,6 +42,9 @@ public final class Admission {
     /** The interval in which {@link #tick} is called. */
     public static final Duration TICK = Duration.ofMillis(100);
 
+    /** Each partition of a fetch session has a watch, and a shard must have watches left for other fetches. */
+    private static final long MAX_SESSION_BYTES = 48 << 20;
+
     private final Map<Lane, Account> accounts = new EnumMap<>(Lane.class);
     private final LongAdder disconnects = new LongAdder();
     private final QuotaManager quotas;
@@ -66,6 +69,7 @@ public final class Admission {
                 case RECEIVE, APPEND, FORWARD, READ -> bytesInFlight / 2;
                 case PARSED, FORWARD_RECEIVE -> bytesInFlight / 4;
                 case QUEUE_READ, SOCKET -> queueBytes / 2;
+                case SESSION -> Math.min(bytesInFlight / 4, MAX_SESSION_BYTES);
             };
             accounts.put(
                     lane,

@@ -30,5 +30,7 @@ public enum Lane {
     QUEUE_READ,
 
     /** Deliveries of queues, until the socket has taken them. */
-    SOCKET
+    SOCKET,
+    /** The partitions of fetch sessions. Nothing waits for this memory: a client without it sends full fetches. */
+    SESSION
 }

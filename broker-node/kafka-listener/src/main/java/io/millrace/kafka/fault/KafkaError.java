@@ -52,6 +52,8 @@ public final class KafkaError {
     public static final short SASL_AUTHENTICATION_FAILED = 58;
     public static final short NON_EMPTY_GROUP = 68;
     public static final short GROUP_ID_NOT_FOUND = 69;
+    public static final short FETCH_SESSION_ID_NOT_FOUND = 70;
+    public static final short INVALID_FETCH_SESSION_EPOCH = 71;
     public static final short FENCED_LEADER_EPOCH = 74;
     public static final short UNKNOWN_LEADER_EPOCH = 75;
     public static final short UNSUPPORTED_COMPRESSION_TYPE = 76;
@@ -67,6 +69,7 @@ public final class KafkaError {
     public static final short UNACCEPTABLE_CREDENTIAL = 93;
     public static final short UNKNOWN_TOPIC_ID = 100;
     public static final short TRANSACTIONAL_ID_NOT_FOUND = 105;
+    public static final short FETCH_SESSION_TOPIC_ID_ERROR = 106;
     public static final short FENCED_MEMBER_EPOCH = 110;
     public static final short UNRELEASED_INSTANCE_ID = 111;
     public static final short UNSUPPORTED_ASSIGNOR = 112;

@@ -1,7 +1,6 @@
 package io.millrace.kafka.wire;
 
 import io.millrace.broker.admission.Admission;
-import io.millrace.broker.fetch.ReadOrder;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.net.ClientSocket;
 import io.millrace.broker.net.ConnectedClient;
@@ -14,6 +13,7 @@ import io.millrace.kafka.api.ApiVersions;
 import io.millrace.kafka.api.Apis;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.api.call.ClientLink;
+import io.millrace.kafka.api.call.ConnectionFetches;
 import io.millrace.kafka.api.call.DisconnectException;
 import io.millrace.kafka.api.call.LastTransaction;
 import io.millrace.kafka.api.call.SeenGaps;
@@ -109,7 +109,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         this.unstored = new UnstoredBatches(services.unstoredBatches());
         AppendOrder appends = new AppendOrder();
         SeenGaps gaps = new SeenGaps();
-        ReadOrder readOrder = new ReadOrder();
+        ConnectionFetches fetches = new ConnectionFetches();
         LastTransaction transaction = new LastTransaction();
         this.context = new Exchange.Context(
                 services.admission(),
@@ -125,7 +125,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                             unstored,
                             appends,
                             gaps,
-                            readOrder,
+                            fetches,
                             transaction,
                             link,
                             quota.throttles(),

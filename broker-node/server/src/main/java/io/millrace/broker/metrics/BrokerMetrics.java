@@ -104,6 +104,7 @@ public final class BrokerMetrics {
                 "1 if writes are rejected because the disk is full",
                 () -> space.isFull() ? 1 : 0);
         metrics.gauge("millrace.fetch.waiting", "Fetch requests waiting for new records", core.fetches()::waiting);
+        core.fetches().stats().publish(metrics);
         metrics.shardGauge(
                 "millrace.shard.leading",
                 "1 if this broker is the leader of the shard and is ready",

@@ -6,6 +6,7 @@ import io.millrace.storage.Family;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The owner epochs of the positions that were claimed or committed last, in memory, exactly as the index has them. Any
@@ -18,7 +19,17 @@ public final class OwnerEpochs implements ObservedTransaction.Copy {
     /** By the key of the row. */
     private final NewestValues<ByteBuffer, Long> epochs = new NewestValues<>(MAX_POSITIONS, epoch -> 1);
 
+    private final AtomicLong changes = new AtomicLong();
+
+    /** Whether the current transaction may change an owner epoch. */
+    private boolean isChanging;
+
     OwnerEpochs() {}
+
+    /** Returns a counter that rises after any owner epoch has changed, and sometimes without a change. */
+    public long changes() {
+        return changes.get();
+    }
 
     /** Returns true if a group has this owner epoch on a partition. False: it has another one, or it is not in memory. */
     public boolean confirms(int handle, UUID group, long ownerEpoch) {
@@ -33,11 +44,24 @@ public final class OwnerEpochs implements ObservedTransaction.Copy {
 
     @Override
     public void beforeCommit(List<Write> writes) {
-        writes.forEach(write -> epochs.remove(ByteBuffer.wrap(write.key())));
+        for (Write write : writes) {
+            ByteBuffer key = ByteBuffer.wrap(write.key());
+            Long known = epochs.get(key);
+            byte[] value = write.value();
+            isChanging |= PositionRow.isPosition(write.key())
+                    && (known == null
+                            || value == null
+                            || known != PositionRow.decode(value).ownerEpoch());
+            epochs.remove(key);
+        }
     }
 
     @Override
     public void afterCommit(List<Write> writes) {
+        if (isChanging) {
+            isChanging = false;
+            changes.incrementAndGet();
+        }
         for (Write write : writes) {
             byte[] value = write.value();
             if (value == null) {
@@ -51,6 +75,7 @@ public final class OwnerEpochs implements ObservedTransaction.Copy {
 
     @Override
     public void clear() {
+        isChanging = true;
         epochs.clear();
     }
 }

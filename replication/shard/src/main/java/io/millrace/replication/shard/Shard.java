@@ -544,6 +544,11 @@ public final class Shard implements AutoCloseable {
         return machine.owners().confirms(handle(partition), group, ownerEpoch);
     }
 
+    /** Returns a counter that rises after any group's owner epoch on any partition has changed. */
+    public long ownerChanges() {
+        return machine.owners().changes();
+    }
+
     /** Returns the first record with a timestamp ≥ the given one. Faults: UNKNOWN_PARTITION, CORRUPT. */
     public OffsetAtTime offsetAtTime(PartitionId partition, long timestampMillis) {
         return offloaded.awaiting(

@@ -211,6 +211,11 @@ final class BudgetedRead {
         reading().rest();
     }
 
+    /** Ends the wait for records, but not that for the quota. */
+    void endWaitForRecords() {
+        reading().cutShort();
+    }
+
     /** As {@link Reading#cutShort}. */
     void cutShort() {
         cut.complete(false);

@@ -7,8 +7,8 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.fetch.ClientFetches;
 import io.millrace.broker.fetch.Fetches;
-import io.millrace.broker.fetch.ReadOrder;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.SplitCalls;
 import io.millrace.broker.metadata.image.Topic;
@@ -79,12 +79,13 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     /** Returns what creates the reads of the call that runs on this thread. Other threads of the call may use it. */
     private Function<FetchRequest, BudgetedRead> reads(@Nullable Forwarding others) {
         Caller caller = Callers.current();
+        ClientFetches fetches =
+                new ClientFetches(core.fetches(), core.admission(), Transport.loopOfCurrentCall(settings.readers()));
+        Context.current().addListener(ended -> fetches.close(), Runnable::run);
         Readings readings = new Readings(
-                core.fetches(),
-                new ReadOrder(),
+                fetches,
                 others == null ? errors : errors.withoutLeaders(), // the client cannot reach the leaders
                 settings.readers(),
-                Transport.loopOfCurrentCall(settings.readers()),
                 settings.maxResponseBytes(),
                 Context.current(),
                 others);

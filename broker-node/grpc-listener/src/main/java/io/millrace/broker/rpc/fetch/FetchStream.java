@@ -13,6 +13,7 @@ import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.error.FaultException;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
+import io.millrace.v1.FetchSessionStep;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
@@ -66,13 +67,15 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
     /** A request that is not answered yet. Compared by identity. */
     private static final class Pending {
         private final long requestId;
+        private final boolean isOfSession;
         private final BudgetedRead reading;
 
         /** The memory of the request itself. */
         private final ConnectionBuffers.Hold kept;
 
-        private Pending(long requestId, BudgetedRead reading, ConnectionBuffers.Hold kept) {
+        private Pending(long requestId, boolean isOfSession, BudgetedRead reading, ConnectionBuffers.Hold kept) {
             this.requestId = requestId;
+            this.isOfSession = isOfSession;
             this.reading = reading;
             this.kept = kept;
         }
@@ -114,9 +117,17 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
 
     @Override
     public void onNext(FetchRequest request) {
+        if (request.getSession() == FetchSessionStep.SESSION_END_WAIT) {
+            endSessionWait();
+            return;
+        }
         Pending one;
         try {
-            one = new Pending(request.getRequestId(), reads.apply(request), memory.keep(memory.bytes()));
+            one = new Pending(
+                    request.getRequestId(),
+                    request.getSession() != FetchSessionStep.SESSION_NONE,
+                    reads.apply(request),
+                    memory.keep(memory.bytes()));
         } catch (FaultException e) {
             fail(e);
             return;
@@ -133,6 +144,16 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
         if (gate.isStopping()) {
             one.reading.cutShort();
         }
+        pump();
+    }
+
+    private void endSessionWait() {
+        List<Pending> waiting;
+        synchronized (lock) {
+            waiting = pending.stream().filter(one -> one.isOfSession).toList();
+            owesRequest = true;
+        }
+        waiting.forEach(one -> one.reading.endWaitForRecords());
         pump();
     }
 

@@ -1,11 +1,10 @@
 package io.millrace.broker.rpc.fetch;
 
 import io.grpc.Context;
+import io.millrace.broker.fetch.ClientFetches;
 import io.millrace.broker.fetch.FetchAnswer;
 import io.millrace.broker.fetch.FetchQuery;
-import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.fetch.PendingFetch;
-import io.millrace.broker.fetch.ReadOrder;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.Origin;
 import io.millrace.broker.forward.Reading;
@@ -18,50 +17,71 @@ import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
+import io.millrace.v1.FetchSessionStep;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the readings of one call. Converts its requests to fetch sessions, and their results to responses. Thread
+ * Creates the readings of one call. Converts its requests to fetches, and their results to responses. Thread
  * safe.
  *
  * @param readers may block
- * @param loop the thread of the call's connection
  * @param call the context of the call, which has its caller
  * @param others reads the partitions that other brokers lead; null: the client reads there itself
  */
 record Readings(
-        Fetches fetches,
-        ReadOrder order,
+        ClientFetches fetches,
         Errors errors,
         Executor readers,
-        Executor loop,
         int maxResponseBytes,
         Context call,
         @Nullable Forwarding others) {
-    private static final int MAX_PARTS = 10_000;
 
     /** Throws the fault of an invalid request. */
     Reading of(FetchRequest request) {
         return Origin.within(call, () -> {
-            Reading here = here(request);
-            return others == null ? here : others.reading(request, maxBytes(request), this::here);
+            FetchQuery query = query(request);
+            if (request.getSession() == FetchSessionStep.SESSION_UPDATE) {
+                return update(request, query);
+            }
+            if (others != null) {
+                return others.reading(request.toBuilder().clearSession().build(), maxBytes(request), this::share);
+            }
+            if (request.getSession() != FetchSessionStep.SESSION_OPEN) {
+                return new LocalReading(fetches.full(Callers.current(), query), false, false);
+            }
+            PendingFetch fetch = fetches.open(Callers.current(), query);
+            return new LocalReading(fetch, fetches.hasSession(), false);
         });
     }
 
-    private Reading here(FetchRequest request) {
-        return new LocalReading(fetches.open(Callers.current(), query(request), order, loop));
+    /** Reads the parts of a forwarded request that this broker leads. */
+    private Reading share(FetchRequest request) {
+        return new LocalReading(fetches.alone(Callers.current(), query(request)), false, false);
+    }
+
+    /** Without a session, the response is immediate and empty. */
+    private Reading update(FetchRequest request, FetchQuery query) {
+        List<FetchQuery.Key> forgotten = request.getForgottenList().stream()
+                .map(part -> new FetchQuery.Key(
+                        WireBytes.idOrNull(part.getTopicId(), "topic_id"), part.getTopic(), part.getPartition()))
+                .toList();
+        PendingFetch fetch = fetches.update(Callers.current(), query, forgotten);
+        return fetch == null
+                ? share(FetchRequest.getDefaultInstance())
+                : new LocalReading(fetch, fetches.hasSession(), true);
     }
 
     private FetchQuery query(FetchRequest request) {
-        if (request.getPartsCount() > MAX_PARTS) {
+        if (request.getPartsCount() > FetchQuery.MAX_PARTS) {
             throw Faults.invalid(
                     "",
-                    "A fetch request can have at most " + MAX_PARTS + " parts, but this one has "
+                    "A fetch request can have at most " + FetchQuery.MAX_PARTS + " parts, but this one has "
                             + request.getPartsCount() + ".");
         }
         List<FetchQuery.Part> parts = new ArrayList<>(request.getPartsCount());
@@ -76,7 +96,9 @@ record Readings(
                             ? new FetchQuery.Fence(
                                     part.getFence().getGroup(), part.getFence().getOwnerEpoch())
                             : null,
-                    part.hasLastEpoch() ? part.getLastEpoch() : -1));
+                    part.hasLastEpoch() ? part.getLastEpoch() : -1,
+                    -1,
+                    part.getSlot()));
         }
         return new FetchQuery(
                 parts,
@@ -98,10 +120,10 @@ record Readings(
         return bytes <= 0 ? maxResponseBytes : Math.min(bytes, maxResponseBytes);
     }
 
-    private FetchResponse response(List<FetchAnswer> answers) {
+    private FetchResponse.Builder response(List<FetchAnswer> answers, IntUnaryOperator numbers) {
         FetchResponse.Builder response = FetchResponse.newBuilder();
         for (FetchAnswer answer : answers) {
-            FetchResult.Builder result = FetchResult.newBuilder().setPart(answer.part());
+            FetchResult.Builder result = FetchResult.newBuilder().setPart(numbers.applyAsInt(answer.part()));
             if (answer instanceof FetchAnswer.Records records) {
                 Statuses.fill(result, records.status());
                 result.setBatches(WireBytes.wrapped(records.batches()));
@@ -113,29 +135,38 @@ record Readings(
             }
             response.addResults(result);
         }
-        return response.build();
+        return response;
     }
 
     /** Reads partitions that this broker leads. */
     private final class LocalReading implements Reading {
-        private final PendingFetch session;
+        private final PendingFetch fetch;
+        private final boolean isInSession;
+        private final boolean isIncremental;
 
-        private LocalReading(PendingFetch session) {
-            this.session = session;
+        private LocalReading(PendingFetch fetch, boolean isInSession, boolean isIncremental) {
+            this.fetch = fetch;
+            this.isInSession = isInSession;
+            this.isIncremental = isIncremental;
         }
 
         @Override
         public void start(Runnable onReadable) {
-            session.start(onReadable);
+            fetch.start(onReadable);
         }
 
         @Override
         public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
-            return session.read(allowedBytes, read -> {
+            return fetch.read(allowedBytes, read -> {
                 if (read.neededBytes() > 0) {
+                    fetch.abandon();
                     throw new TooLargeException(read.neededBytes());
                 }
-                return response(read.answers());
+                return response(
+                                read.answers(),
+                                part -> isIncremental ? read.parts().get(part).slot() : part)
+                        .setInSession(isInSession)
+                        .build();
             });
         }
 
@@ -146,7 +177,7 @@ record Readings(
 
         @Override
         public long availableBytes() {
-            return session.availableBytes();
+            return fetch.availableBytes();
         }
 
         @Override
@@ -156,12 +187,12 @@ record Readings(
 
         @Override
         public void cutShort() {
-            session.endWait();
+            fetch.endWait();
         }
 
         @Override
         public void abandon() {
-            session.abandon();
+            fetch.abandon();
         }
     }
 }

@@ -2,7 +2,6 @@ package io.millrace.kafka.api.call;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Grant;
-import io.millrace.broker.fetch.ReadOrder;
 import io.millrace.broker.produce.AppendOrder;
 import io.millrace.kafka.security.ConnectionLogin;
 import java.util.Queue;
@@ -27,7 +26,7 @@ public record Call(
         UnstoredBatches unstored,
         AppendOrder appendOrder,
         SeenGaps gaps,
-        ReadOrder readOrder,
+        ConnectionFetches fetches,
         LastTransaction transaction,
         ClientLink link,
         ClientThrottles throttles,

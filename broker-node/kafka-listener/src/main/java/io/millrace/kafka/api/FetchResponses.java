@@ -1,0 +1,226 @@
+package io.millrace.kafka.api;
+
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.admission.Lane;
+import io.millrace.broker.fetch.FetchAnswer;
+import io.millrace.broker.fetch.FetchQuery;
+import io.millrace.broker.fetch.FetchResult;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.quota.Throttle;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
+import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.batch.KafkaRecords;
+import io.millrace.kafka.batch.TrailingGap;
+import io.millrace.kafka.fault.ErrorTable;
+import io.millrace.kafka.fault.KafkaError;
+import io.millrace.kafka.link.LinkReads;
+import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.extent.BlockPendingException;
+import java.util.List;
+import java.util.UUID;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.record.internal.BaseRecords;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds the response to a Fetch request from the result of its read.
+ *
+ * @param maxBytes the limit of the records
+ * @param isForLink the client is a link of another cluster, which stores the batches
+ */
+record FetchResponses(KafkaCore core, Call call, int maxBytes, boolean isForLink) {
+    /**
+     * A partition of a full request.
+     *
+     * @param part its offset may be behind a gap that the client ignores
+     * @param error why the partition is not read
+     */
+    record Wanted(FetchQuery.Part part, long requestedOffset, short error) {}
+
+    /**
+     * The memory of the batches that a response repeats in front of gaps. It is one grant, because small grants are
+     * released before the client has read them.
+     */
+    private static final class GapMemory {
+        private final Admission admission;
+        private final Call call;
+        private final long maxBytes;
+        private @Nullable Grant grant;
+
+        /** @param maxBytes only the first reservation may exceed it */
+        private GapMemory(Admission admission, Call call, long maxBytes) {
+            this.admission = admission;
+            this.call = call;
+            this.maxBytes = maxBytes;
+        }
+
+        private boolean reserve(int bytes) {
+            if (grant != null) {
+                long total = grant.bytes() + bytes;
+                return total <= maxBytes && grant.tryResize(total);
+            }
+            grant = admission.tryAdmit(call.caller(), Lane.READ, bytes);
+            return grant != null && call.held().add(grant);
+        }
+    }
+
+    /** @param all in the order of the request, including those that were not read */
+    FetchResponseData full(List<Wanted> all, FetchResult result) {
+        GapMemory memory = new GapMemory(core.core().admission(), call, maxBytes - result.bytes());
+        FetchResponseData response = charged(result);
+        int next = 0;
+        for (Wanted wanted : all) {
+            FetchQuery.Part part = wanted.part();
+            if (next == result.answers().size() || !part.equals(result.parts().get(next))) {
+                add(response, part, empty(part).setErrorCode(wanted.error()));
+                continue;
+            }
+            FetchAnswer answer = result.answers().get(next++);
+            if (!isForLink && answer instanceof FetchAnswer.Records records && isGap(part, records)) {
+                call.gaps()
+                        .told(
+                                part.topic(),
+                                topicId(part),
+                                part.partition(),
+                                wanted.requestedOffset(),
+                                records.nextOffset());
+            }
+            add(response, part, partition(part, answer, memory));
+        }
+        return response;
+    }
+
+    FetchResponseData incremental(FetchResult result) {
+        GapMemory memory = new GapMemory(core.core().admission(), call, maxBytes - result.bytes());
+        FetchResponseData response = charged(result);
+        for (FetchAnswer answer : result.answers()) {
+            FetchQuery.Part part = result.parts().get(answer.part());
+            add(response, part, partition(part, answer, memory));
+        }
+        return response;
+    }
+
+    private FetchResponseData charged(FetchResult result) {
+        Throttle throttle = call.throttles().reads();
+        throttle.charge(result.bytes());
+        return new FetchResponseData().setThrottleTimeMs(throttle.delayMillis());
+    }
+
+    /** As in Kafka, consecutive partitions of a topic share its entry. */
+    private static void add(FetchResponseData response, FetchQuery.Part part, PartitionData data) {
+        List<FetchableTopicResponse> topics = response.responses();
+        FetchableTopicResponse topic = topics.isEmpty() ? null : topics.get(topics.size() - 1);
+        if (topic == null
+                || !topic.topic().equals(part.topic())
+                || !topic.topicId().equals(topicId(part))) {
+            topic = new FetchableTopicResponse().setTopic(part.topic()).setTopicId(topicId(part));
+            topics.add(topic);
+        }
+        topic.partitions().add(data);
+    }
+
+    private static Uuid topicId(FetchQuery.Part part) {
+        UUID id = part.topicId();
+        return id == null ? Uuid.ZERO_UUID : KafkaCore.id(id);
+    }
+
+    private static PartitionData empty(FetchQuery.Part part) {
+        return new PartitionData()
+                .setPartitionIndex(part.partition())
+                .setHighWatermark(KafkaCore.NONE)
+                .setLastStableOffset(KafkaCore.NONE)
+                .setLogStartOffset(KafkaCore.NONE)
+                .setRecords(KafkaRecords.none());
+    }
+
+    private PartitionData partition(FetchQuery.Part part, FetchAnswer answer, GapMemory memory) {
+        PartitionData data = empty(part);
+        if (answer instanceof FetchAnswer.Failed failed) {
+            fill(data, failed.status());
+            if (failed.fault().detail() instanceof Fault.OffsetRange range) {
+                core.traffic()
+                        .outOfRange(
+                                call.clientId(),
+                                failed.fault().resource(),
+                                part.offset(),
+                                range.logStart(),
+                                range.logEnd());
+            }
+            data.setErrorCode(error(part, failed.fault()));
+        } else if (answer instanceof FetchAnswer.Records records) {
+            fill(data, records.status());
+            records.aborted()
+                    .forEach(one -> data.abortedTransactions()
+                            .add(new FetchResponseData.AbortedTransaction()
+                                    .setProducerId(one.producerId())
+                                    .setFirstOffset(one.firstOffset())));
+            if (isGap(part, records)) {
+                data.setRecords(gap(part, records, memory));
+            } else if (records.batches().hasRemaining()) {
+                data.setRecords(KafkaRecords.of(records.batches()));
+            }
+        }
+        return data;
+    }
+
+    /** A client that knows an older or a newer leader epoch must refresh its metadata first. */
+    private short error(FetchQuery.Part part, Fault fault) {
+        short error = core.epochError(call, topic(part), part.partition(), part.currentEpoch());
+        return error != KafkaError.NONE
+                ? error
+                : ErrorTable.code(fault.code(), ErrorTable.Family.READ, part.topicId() != null);
+    }
+
+    private @Nullable Topic topic(FetchQuery.Part part) {
+        UUID id = part.topicId();
+        return id == null ? core.topic(call, part.topic()) : core.topic(call, id);
+    }
+
+    private static boolean isGap(FetchQuery.Part part, FetchAnswer.Records records) {
+        return !records.batches().hasRemaining() && records.nextOffset() > part.offset();
+    }
+
+    private BaseRecords gap(FetchQuery.Part part, FetchAnswer.Records records, GapMemory memory) {
+        long last = records.nextOffset() - 1;
+        if (isForLink) {
+            return gapForLink(part, last);
+        }
+        int epoch = records.status().leaderEpoch();
+        if (call.version() > TrailingGap.LAST_VERSION_THAT_NEEDS_A_RECORD) {
+            return KafkaRecords.gap(part.offset(), last, epoch);
+        }
+        try {
+            return TrailingGap.afterLastBatch(place(part), part.offset(), last, epoch, memory::reserve);
+        } catch (FaultException e) {
+            return BlockPendingException.of(e) != null
+                    ? KafkaRecords.none() // the client repeats its request
+                    : KafkaRecords.gap(part.offset(), last, epoch); // the last batch cannot be read
+        }
+    }
+
+    private BaseRecords gapForLink(FetchQuery.Part part, long last) {
+        try {
+            return KafkaRecords.gap(part.offset(), last, LinkReads.epochAt(place(part), last));
+        } catch (FaultException e) {
+            return KafkaRecords.none(); // the link repeats its request
+        }
+    }
+
+    private Place place(FetchQuery.Part part) {
+        return core.core().partitions().place(call.caller(), part.topicId(), part.topic(), part.partition());
+    }
+
+    private static void fill(PartitionData data, @Nullable PartitionStatus status) {
+        if (status != null) {
+            data.setHighWatermark(status.logEnd())
+                    .setLastStableOffset(status.lastStableOffset())
+                    .setLogStartOffset(status.logStart());
+        }
+    }
+}
