@@ -26,6 +26,7 @@ import io.millrace.kafka.api.call.UnstoredBatches;
 import io.millrace.kafka.api.group.GroupApis;
 import io.millrace.kafka.metrics.ApiTimes;
 import io.millrace.kafka.security.ConnectionLogin;
+import io.millrace.time.Time;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -90,6 +91,7 @@ final class ClusterView implements Routes, ClusterHealth {
                 large,
                 Runnable::run,
                 null,
+                Time.system(),
                 System::nanoTime,
                 Duration.ofSeconds(30),
                 1 << 20,

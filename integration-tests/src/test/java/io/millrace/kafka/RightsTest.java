@@ -121,6 +121,7 @@ final class RightsTest {
         all.put(49, "{entries: [{entity: [{entityType: 'user', entityName: 'NAME'}]}]}");
         all.put(50, "{users: [{name: 'NAME'}]}");
         all.put(51, "{deletions: [{name: 'NAME', mechanism: 1}]}");
+        all.put(55, "{topics: [{topicName: '__cluster_metadata', partitions: [{partitionIndex: 0}]}]}");
         all.put(61, "{topics: [{name: 'NAME', partitionIndexes: [0]}]}");
         all.put(65, "{transactionalIds: ['NAME']}");
         all.put(74, "{resourceTypes: [2]}");

@@ -88,6 +88,7 @@ public final class KafkaListener implements AutoCloseable {
                 workers,
                 context.reads(),
                 context.timers(),
+                context.time(),
                 context.nanos(),
                 config.defaults().requestTimeout(),
                 limits.maxResponseBytes(),

@@ -17,6 +17,7 @@ import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -74,6 +75,7 @@ public final class Apis {
                 Api.of(32, 1, 4, 4, DescribeConfigsRequestData::new, new DescribeConfigs(core)),
                 Api.of(35, 1, 4, 2, DescribeLogDirsRequestData::new, new DescribeLogDirs(core)),
                 Api.of(46, 0, 0, 0, ListPartitionReassignmentsRequestData::new, new ListPartitionReassignments(core)),
+                Api.of(55, 0, 2, 0, DescribeQuorumRequestData::new, new DescribeQuorum(core)),
                 Api.of(60, 0, 2, 0, DescribeClusterRequestData::new, new DescribeCluster(core)),
                 Api.of(74, 0, 1, 0, ListConfigResourcesRequestData::new, new ListConfigResources(core)),
                 Api.of(75, 0, 0, 0, DescribeTopicPartitionsRequestData::new, new DescribeTopicPartitions(core)));

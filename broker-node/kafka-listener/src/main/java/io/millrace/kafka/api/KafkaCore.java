@@ -21,6 +21,7 @@ import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.metrics.ApiTimes;
 import io.millrace.kafka.metrics.KafkaTraffic;
 import io.millrace.kafka.settings.TopicSettings;
+import io.millrace.time.Time;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Base64;
@@ -55,6 +56,7 @@ public record KafkaCore(
         Executor workers,
         Executor reads,
         ScheduledExecutorService timers,
+        Time time,
         LongSupplier nanos,
         Duration requestTimeout,
         int maxResponseBytes,
@@ -81,6 +83,7 @@ public record KafkaCore(
                 workers,
                 reads,
                 timers,
+                time,
                 nanos,
                 requestTimeout,
                 maxResponseBytes,
