@@ -6,6 +6,7 @@ import io.millrace.broker.command.InspectCommand;
 import io.millrace.broker.command.RecoverCommand;
 import io.millrace.broker.config.ConfigLoader;
 import io.millrace.broker.config.ThisJvm;
+import io.millrace.broker.process.CpuUsage;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.process.ExitCode;
 import io.millrace.broker.process.Halt;
@@ -97,7 +98,8 @@ public final class Main {
                 },
                 ProcessHandle.current().pid(),
                 () -> Uptime.read(Path.of("/proc")),
-                settings -> settings.open(System.getenv()));
+                settings -> settings.open(System.getenv()),
+                new CpuUsage(Path.of("/"), ThisJvm.machine().cores(), ThisJvm::cpuNanos, System::nanoTime));
     }
 
     private static ConfigLoader configLoader() {

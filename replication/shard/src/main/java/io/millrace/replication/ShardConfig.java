@@ -1,5 +1,7 @@
 package io.millrace.replication;
 
+import java.util.function.BooleanSupplier;
+
 /**
  * Limits of a shard.
  *
@@ -12,6 +14,7 @@ package io.millrace.replication;
  * @param paceNanos minimum distance between small entries under load, during which they grow
  * @param paceBytes a smaller entry is small: it waits while another is in flight. A larger one never waits
  * @param watchers maximum number of watches on all partitions together
+ * @param areCpusBusy whether {@code paceNanos} applies at the moment; must not block
  */
 public record ShardConfig(
         int entryBytes,
@@ -21,9 +24,10 @@ public record ShardConfig(
         int queueRequests,
         long paceNanos,
         int paceBytes,
-        int watchers) {
+        int watchers,
+        BooleanSupplier areCpusBusy) {
     public static final ShardConfig DEFAULT =
-            new ShardConfig(4 << 20, 1000, 2, 256L << 20, 50_000, 4_000_000, 3 << 20, 100_000);
+            new ShardConfig(4 << 20, 1000, 2, 256L << 20, 50_000, 4_000_000, 3 << 20, 100_000, () -> true);
 
     public ShardConfig {
         if (entryBytes < 1
@@ -36,5 +40,18 @@ public record ShardConfig(
                 || watchers < 1) {
             throw new IllegalArgumentException("shard limits must be positive");
         }
+    }
+
+    public ShardConfig pacedWhile(BooleanSupplier busy) {
+        return new ShardConfig(
+                entryBytes,
+                entryParts,
+                entriesInFlight,
+                queueBytes,
+                queueRequests,
+                paceNanos,
+                paceBytes,
+                watchers,
+                busy);
     }
 }

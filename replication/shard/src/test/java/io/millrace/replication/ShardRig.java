@@ -43,7 +43,8 @@ public final class ShardRig implements AutoCloseable {
             ShardConfig.DEFAULT.queueRequests(),
             0,
             0,
-            ShardConfig.DEFAULT.watchers());
+            ShardConfig.DEFAULT.watchers(),
+            () -> true);
 
     public static final UUID TOPIC = new UUID(1, 1);
     public static final PartitionId P0 = new PartitionId(TOPIC, 0);

@@ -23,6 +23,13 @@ public final class ThisJvm {
                 directBytes > 0 ? directBytes : assumed.directLimitBytes());
     }
 
+    /** Returns the CPU time of this process, or -1 if it is unknown. */
+    public static long cpuNanos() {
+        return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                ? system.getProcessCpuTime()
+                : -1;
+    }
+
     /** Returns the value of a HotSpot flag, or an empty string if this JVM does not have the flag. */
     public static String flag(String name) {
         try {

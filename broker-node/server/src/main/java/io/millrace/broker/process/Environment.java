@@ -7,6 +7,7 @@ import io.millrace.storage.FailStop;
 import io.millrace.time.Time;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param usableBytes of the file system that a directory is on
  * @param uptime of the machine, which measures outages; null where it is not known
  * @param objectStores opens the object store, with the credentials of the process
+ * @param cpuUsage as {@link CpuUsage} measures it; 1 where it is not known
  */
 public record Environment(
         Time time,
@@ -33,8 +35,9 @@ public record Environment(
         ToLongFunction<Path> usableBytes,
         long pid,
         Supplier<@Nullable Uptime> uptime,
-        Function<StoreSettings, ObjectStore> objectStores) {
-    /** Creates the environment of a machine whose uptime is not known, and that has no credentials for S3. */
+        Function<StoreSettings, ObjectStore> objectStores,
+        DoubleSupplier cpuUsage) {
+    /** Creates the environment of a machine whose uptime and CPU usage are not known, and that has no credentials for S3. */
     public Environment(
             Time time,
             LongSupplier nanos,
@@ -42,6 +45,6 @@ public record Environment(
             FailStop failStop,
             ToLongFunction<Path> usableBytes,
             long pid) {
-        this(time, nanos, random, failStop, usableBytes, pid, () -> null, settings -> settings.open(Map.of()));
+        this(time, nanos, random, failStop, usableBytes, pid, () -> null, settings -> settings.open(Map.of()), () -> 1);
     }
 }

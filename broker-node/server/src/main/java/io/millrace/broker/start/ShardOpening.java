@@ -13,6 +13,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataMachine;
 import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.broker.ops.CopyState;
+import io.millrace.broker.process.CpuPressure;
 import io.millrace.broker.process.Environment;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.ShardConfig;
@@ -21,8 +22,12 @@ import io.millrace.replication.extent.BlockSource;
 import io.millrace.replication.ratis.RatisConfig;
 import io.millrace.storage.index.IndexConfig;
 import io.millrace.storage.index.IndexMemory;
+import java.time.Duration;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -32,6 +37,7 @@ final class ShardOpening {
     private static final int ENTRY_BYTES = 250;
 
     private static final int HEAP_PART = 8;
+    private static final Duration CPU_SAMPLE_INTERVAL = Duration.ofMillis(500);
 
     private final Host host;
     private final IndexMemory memory;
@@ -109,7 +115,7 @@ final class ShardOpening {
                 Math.toIntExact(host.config().storage().segmentBytes()),
                 replicas -> machine.tailBytes(replicas, host.config().limits().bytesInFlight()),
                 machine.raftThreads(),
-                ShardConfig.DEFAULT,
+                ShardConfig.DEFAULT.pacedWhile(watchCpus()),
                 IndexConfig.DEFAULT.withBackgroundJobs(machine.indexThreads()),
                 environment.time(),
                 environment.nanos(),
@@ -119,6 +125,16 @@ final class ShardOpening {
                 blocks,
                 this::listener,
                 host.opening());
+    }
+
+    /** Starts to sample the CPU usage. The result returns whether the CPUs are busy, at the cost of a volatile read. */
+    private BooleanSupplier watchCpus() {
+        AtomicReference<CpuPressure> pressure = new AtomicReference<>(CpuPressure.INITIAL);
+        host.newTasks("CPU samples").every("cpu-usage", CPU_SAMPLE_INTERVAL, () -> {
+            double usage = host.environment().cpuUsage().getAsDouble();
+            pressure.updateAndGet(before -> before.after(usage));
+        });
+        return () -> Objects.requireNonNull(pressure.get()).isBusy();
     }
 
     /** Returns the listener for a shard that is opened, for the first time or again. */

@@ -1,5 +1,7 @@
 package io.millrace.replication.write;
 
+import java.util.function.BooleanSupplier;
+
 /**
  * Decides when the next entry may be proposed. Pure; used by the writer's thread.
  *
@@ -8,6 +10,7 @@ package io.millrace.replication.write;
  * would spend all resources on small entries, which then wait for each other. A distance of twice the duration of an
  * entry gives the lowest latency if three replicas share two cores. A request to an idle shard does not wait.
  * Nor does one after an entry without records: in a series of calls, each request follows the ack of the previous one.
+ * The distance trades latency for CPU time, so it applies only while the CPUs are busy.
  *
  * <p>A client with a bounded number of unanswered requests sends bursts: an entry answers one, and then the next one
  * arrives. So after a burst the next entry waits until about the same number of bytes has arrived again, at most for the
@@ -23,6 +26,7 @@ final class ProposalPace {
     static final int BURST_BYTES = 32 << 10;
 
     private final long minNanos;
+    private final BooleanSupplier areCpusBusy;
     private long entryNanos; // moving average of the duration of an entry
     private long proposedNanos;
     private long burstDueNanos;
@@ -30,7 +34,8 @@ final class ProposalPace {
     private boolean isLoaded;
 
     /** @param minNanos minimum distance between small entries under load; the maximum wait is eight times this */
-    ProposalPace(long minNanos) {
+    ProposalPace(long minNanos, BooleanSupplier areCpusBusy) {
+        this.areCpusBusy = areCpusBusy;
         this.minNanos = minNanos;
     }
 
@@ -73,6 +78,9 @@ final class ProposalPace {
         }
         if (expectsBurst()) {
             return burstDueNanos - nowNanos;
+        }
+        if (!areCpusBusy.getAsBoolean()) {
+            return 0;
         }
         long distance = Math.min(MAX_FACTOR * minNanos, Math.max(minNanos, SHARE * entryNanos));
         return proposedNanos + distance - nowNanos;

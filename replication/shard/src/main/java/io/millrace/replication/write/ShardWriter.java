@@ -112,7 +112,7 @@ public final class ShardWriter {
         this.queue = new WriteQueue(config.queueBytes(), config.queueRequests(), nanoTime);
         this.applied = new AppliedReads(machine.table(), index);
         this.assembler = new EntryAssembler(config, applied, applied::rows);
-        this.pace = new ProposalPace(config.paceNanos());
+        this.pace = new ProposalPace(config.paceNanos(), config.areCpusBusy());
         this.thread = Threads.daemon("shard-" + shard + "-writer", this::run);
     }
 

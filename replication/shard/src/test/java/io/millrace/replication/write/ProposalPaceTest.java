@@ -5,7 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class ProposalPaceTest {
-    private final ProposalPace pace = new ProposalPace(4);
+    private boolean areCpusBusy = true;
+    private final ProposalPace pace = new ProposalPace(4, () -> areCpusBusy);
+
+    @Test
+    void spareCpuTimeEndsTheDistanceButNotTheWaitForABurst() {
+        areCpusBusy = false;
+        pace.proposed(1_000);
+        pace.settled(1_002, 2, 100, 100);
+        assertThat(pace.leftNanos(1_002)).isZero();
+
+        settleMany(10, 200_000, 500);
+        assertThat(pace.leftNanos(1_000)).isPositive();
+    }
 
     @Test
     void whoComesToACalmShardDoesNotWait() {
@@ -81,7 +93,7 @@ class ProposalPaceTest {
 
     @Test
     void noDistanceIsNoneWhateverEntriesTake() {
-        ProposalPace none = new ProposalPace(0);
+        ProposalPace none = new ProposalPace(0, () -> true);
         none.settled(1_000_000, 1_000_000, 100, 0);
         none.proposed(5);
         assertThat(none.leftNanos(5)).isZero();
