@@ -4,10 +4,13 @@ set -euo pipefail
 MR_BENCH_HOME="${MR_BENCH_HOME:-${TMPDIR:-/tmp}/mrbench}"
 BENCHMARKS="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
 
-# Copies the jars that SYSTEM/pom.xml depends on to lib/SYSTEM.
+# Copies the jars that SYSTEM/pom.xml depends on to lib/SYSTEM, unless they are there.
 fetch_jars() { # SYSTEM
+    ! cmp -s "$BENCHMARKS/$1/pom.xml" "$MR_BENCH_HOME/lib/$1/pom.xml" || return 0
+    rm -f "$MR_BENCH_HOME/lib/$1"/*.jar
     "$BENCHMARKS/../mvnw" -q -B -f "$BENCHMARKS/$1/pom.xml" dependency:copy-dependencies \
         -DoutputDirectory="$MR_BENCH_HOME/lib/$1" -DincludeScope=runtime
+    cp "$BENCHMARKS/$1/pom.xml" "$MR_BENCH_HOME/lib/$1/"
 }
 
 # Kills the processes that have a pid file in run/SYSTEM, and waits until they are gone.

@@ -5,6 +5,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import urllib.request
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -12,6 +13,8 @@ from pathlib import Path
 
 BENCHMARKS = Path(__file__).resolve().parent.parent
 HOME = Path(os.environ.setdefault("MR_BENCH_HOME", str(Path(tempfile.gettempdir(), "mrbench"))))
+JDK = f"{os.environ['JAVA_HOME']}/bin/" if "JAVA_HOME" in os.environ else ""
+METRICS_PORT = 17171
 
 # The port of each system's first broker, by protocol. The other brokers have the next two.
 PORTS = {("millrace", "native"): 17071, ("millrace", "kafka"): 17571, ("millrace", "amqp"): 17671, ("kafka", "kafka"): 19092, ("rabbitmq", "amqp"): 15681}
@@ -22,22 +25,22 @@ def script(system: str, name: str, **environment: str) -> None:
 
 
 def install_millrace(number: int, folder: Path) -> None:
-    """Installs the jars of another checkout or release beside this checkout's launcher, so that all builds get the same JVM options."""
+    """Installs the jars of a checkout or release beside this checkout's launcher, so that all builds get the same JVM options."""
     jars = [*folder.glob("deploy/target/lib/*.jar")] or [*folder.glob("lib/*.jar")]
     if not jars:
         raise SystemExit(f"{folder} has no jars in deploy/target/lib or lib. Build it first.")
-    target = HOME / "dist" / f"millrace{number}"
+    target = HOME / "dist" / f"millrace{number or ''}"
     shutil.rmtree(target, ignore_errors=True)
     (target / "lib").mkdir(parents=True)
     for jar in jars:
         shutil.copy(jar, target / "lib")
-    subprocess.run([shutil.copy(HOME / "dist/millrace/millrace", target), "prepare"], check=True, stdin=subprocess.DEVNULL)
+    shutil.copy(BENCHMARKS.parent / "millrace", target)
+    (target / "lib/broker.jsa").touch()  # With an empty archive, the launcher creates no startup cache in the background.
 
 
-def slow_fsync_library(delay_millis: float) -> str:
-    library = str(HOME / "slow_fsync.so")
-    source = Path(__file__).with_name("slow_fsync.c")
-    subprocess.run(["cc", "-shared", "-fPIC", "-O2", f"-DDELAY_NANOS={round(delay_millis * 1e6)}L", "-o", library, source], check=True)
+def preload_library(name: str, definition: str) -> str:
+    library = str(HOME / f"{name}.so")
+    subprocess.run(["cc", "-shared", "-fPIC", "-O2", f"-D{definition}", "-o", library, Path(__file__).with_name(f"{name}.c")], check=True)
     return library
 
 
@@ -56,6 +59,22 @@ class Cluster:
     def name(self) -> str:
         return f"{self.system}{self.number or ''}"
 
+    @property
+    def data(self) -> Path:
+        return HOME / "data" / self.name
+
+    def metric(self, name: str, label: str = "") -> list[float]:
+        """Returns the values at the first broker of Millrace."""
+        without_proxy = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with without_proxy.open(f"http://127.0.0.1:{METRICS_PORT + 10 * self.number}/metrics", timeout=30) as page:
+            values = [float(line.split()[-1]) for line in page.read().decode().splitlines() if line.startswith(name + "{") and label in line]
+        if not values:
+            raise LookupError(f"{self.title} has no metric {name}.")
+        return values
+
+    def is_running(self) -> bool:
+        return all(Path(f"/proc/{pid}/exe").exists() for pid in self.pids())
+
     def addresses(self, protocol: str) -> list[str]:
         return [f"127.0.0.1:{PORTS[self.system, protocol] + 10 * self.number + index}" for index in range(self.brokers)]
 
@@ -72,7 +91,7 @@ class Cluster:
             yield
         finally:
             self._script("down.sh")
-            shutil.rmtree(HOME / "data" / self.name, ignore_errors=True)
+            shutil.rmtree(self.data, ignore_errors=True)
 
     def restart(self, broker: int) -> None:
         self._script("up.sh", ONLY=str(broker))

@@ -6,16 +6,23 @@ import statistics
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
-from contextlib import contextmanager
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import datetime
 
-from .clusters import BENCHMARKS, HOME, Cluster
+from .clusters import HOME, JDK, Cluster
+from .disk import stored_bytes
+from .generator import Generator, WorkloadError
+from .readings import Readings
+from .workloads import READINGS, Figures, Turn
 
-JDK = f"{os.environ['JAVA_HOME']}/bin/" if "JAVA_HOME" in os.environ else ""
-CLASS_PATH = f"{HOME}/classes/compare:{HOME}/dist/millrace/lib/*:{HOME}/lib/rabbitmq/*"
-LOG = HOME / "logs" / "load.log"
+# Short turns delete nothing, since that work would fall into other turns. These limits of a turn bound the disk space.
+WARM_UP_MEGABYTES = 32
+ROUND_MEGABYTES = 256
+# All replicas of the sustained workload together retain this much. A short run retains less, so that it deletes too.
+MAX_RETAINED_BYTES = 12e9
+RETAINED_BYTES_PER_SECOND = 50e6
+MAX_LAG_MEGABYTES = 128
+PARTITIONS = 6
 PERF_TEST_LEAD_IN_SECONDS = 5
 PREFETCH_BY_WORKLOAD = {"queue": 100, "queue-prefetch-1": 1}
 RESTART_SECONDS = 5
@@ -23,38 +30,37 @@ SHARE_GROUP_MEGABYTES = 256
 # A tool's JVM lives for seconds, which its optimising compiler would take from the brokers.
 SHORT_LIVED_JAVA = [f"{JDK}java", "-Xms512m", "-Xmx512m", "-XX:TieredStopAtLevel=1"]
 
-Figures = dict[str, float]
-
-
-@dataclass(frozen=True)
-class Turn:
-    cluster: Cluster
-    client: str
-    workload: str
-    flushes: bool = False
-    """Whether the topic has Kafka's setting flush.messages=1."""
-
 
 class Load:
-    """One client JVM for all clusters and workloads, so that it compiles its code once. See LoadMain."""
+    def __init__(self, generator: Generator, readings: Readings, sustained_seconds: float) -> None:
+        self.generator = generator
+        self.readings = readings
+        self.retained_bytes = min(MAX_RETAINED_BYTES, RETAINED_BYTES_PER_SECOND * sustained_seconds)
 
-    def __init__(self, process: subprocess.Popen[str]) -> None:
-        self.process = process
-
-    def run(self, turn: Turn, seconds: float, max_megabytes: int) -> Figures:
+    def run(self, turn: Turn, seconds: float, round_number: int | None) -> Figures:
+        """A turn of the warm-up has no round number."""
+        if turn.workload in READINGS:
+            return self.readings.run(turn, seconds, round_number)
+        if turn.workload == "sustained":
+            return self._sustained(turn, seconds)
         if turn.workload in PREFETCH_BY_WORKLOAD:
             return _perf_test(turn.cluster, PREFETCH_BY_WORKLOAD[turn.workload], max(1, round(seconds)))
         if turn.workload == "share-group":
             return self._share_group(turn)
         if turn.workload == "failover":
             return self._failover(replace(turn, workload="one-partition"))
-        return self._on_topic(turn, turn.workload, millis=round(seconds * 1000), megabytes=max_megabytes)
+        megabytes = WARM_UP_MEGABYTES if round_number is None else ROUND_MEGABYTES
+        figures = self._on_topic(turn, turn.workload, millis=round(seconds * 1000), megabytes=megabytes)
+        return _with_writeback(figures) if "mb_per_s" in figures else figures
 
-    def disconnect(self) -> None:
-        self._call(command="disconnect")
+    def _sustained(self, turn: Turn, seconds: float) -> Figures:
+        retention = round(max(MAX_LAG_MEGABYTES * 1.1e6, self.retained_bytes / PARTITIONS / turn.cluster.brokers))
+        settings = {"topic.retention.bytes": retention, "topic.segment.bytes": retention // 4}
+        figures = _with_writeback(self._on_topic(turn, "sustained", millis=round(seconds * 1000), megabytes=MAX_LAG_MEGABYTES, **settings))
+        return figures | {"replicas_mb_per_s": figures["synced_mb_per_s"] * turn.cluster.brokers, "stored_gb": stored_bytes(turn.cluster.data) / 1e9}
 
     def _failover(self, turn: Turn) -> Figures:
-        self.run(turn, 1, 1)  # The topic exists, and accepts writes.
+        self._on_topic(turn, "produce", millis=1000, megabytes=1)  # The topic exists, and accepts writes.
         leader = int(self._on_topic(turn, "leader")["broker"])
         figures = self._on_topic(turn, "kill", pid=turn.cluster.pids()[leader - 1])
         turn.cluster.restart(leader)
@@ -66,56 +72,30 @@ class Load:
         group = time.time_ns()
         count = int(self._on_topic(turn, "prepare-share-group", group=group, megabytes=SHARE_GROUP_MEGABYTES)["count"])
         java = [*SHORT_LIVED_JAVA, "-cp", f"{HOME}/lib/kafka/*", "org.apache.kafka.tools.ShareConsumerPerformance"]
-        source = ["--bootstrap-server", ",".join(turn.cluster.addresses("kafka")), "--topic", _topic(turn), "--group", str(group)]
+        source = ["--bootstrap-server", ",".join(turn.cluster.addresses("kafka")), "--topic", self._topic(turn), "--group", str(group)]
         output = ["--num-records", str(count), "--timeout", "120000", "--hide-header", "--show-detailed-stats", "--reporting-interval", "20"]
         done = subprocess.run([*java, *source, *output], check=True, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300)
         # Each line has: start, end, MB, MB/s, records/s, records so far, ms. The first is printed at the first record.
         first, *_, total = (line.split(", ") for line in done.stdout.splitlines() if line.count(", ") == 6)
         if int(total[5]) < count:
-            raise SystemExit(f"The share consumer of {turn.cluster.title} received {total[5]} of {count} records.")
+            raise WorkloadError(f"The share consumer of {turn.cluster.title} received {total[5]} of {count} records.")
         began, ended = (datetime.strptime(line[1], "%Y-%m-%d %H:%M:%S:%f").timestamp() for line in (first, total))
         return {"rate": float(total[4]), "steady_rate": int(total[5]) / (ended - began)}
 
     def _on_topic(self, turn: Turn, command: str, **parameters: int) -> Figures:
-        return self._call(
-            command=command,
-            client=turn.client,
-            bootstrap=",".join(turn.cluster.addresses(turn.client.partition("-")[0])),
-            authority=HOME / "certs/ca.pem" if turn.cluster.has_tls else "",
-            topic=_topic(turn),
-            partitions=1 if turn.workload in ("one-at-a-time", "one-partition") else 6,
-            replicas=turn.cluster.brokers,
-            flushes=turn.flushes,
-            **parameters,
-        )
+        partitions = 1 if turn.workload in ("one-at-a-time", "one-partition") else PARTITIONS
+        settings = {"topic.flush.messages": 1} if turn.flushes else {}
+        return self.generator.on_cluster(turn.cluster, turn.client, command, topic=self._topic(turn), partitions=partitions, **settings, **parameters)
 
-    def _call(self, **request: object) -> Figures:
-        assert self.process.stdin and self.process.stdout
-        print(*(f"{name}={value}" for name, value in request.items()), sep="\t", file=self.process.stdin, flush=True)
-        answer = self.process.stdout.readline()
-        if not answer:
-            raise SystemExit(f"The load generator failed on {request}:\n{LOG.read_text()}")
-        return {name: float(value) for name, _, value in (pair.partition("=") for pair in answer.split())}
+    def _topic(self, turn: Turn) -> str:
+        return self.generator.own_topic(f"{turn.workload}.{turn.client}{'.flush' if turn.flushes else ''}")
 
 
-def _topic(turn: Turn) -> str:
-    writer = "produce" if turn.workload == "replay" else turn.workload
-    return f"{writer}.{turn.client}{'.flush' if turn.flushes else ''}"
-
-
-@contextmanager
-def load_generator(*jvm_options: str) -> Iterator[Load]:
-    sources = sorted((BENCHMARKS / "src/main/java/io/millrace/bench/compare").glob("*.java"))
-    subprocess.run([f"{JDK}javac", "-proc:none", "-d", HOME / "classes/compare", "-cp", CLASS_PATH, *sources], check=True)
-    memory = ["-Xms2g", "-Xmx2g", "-Xmn256m", "-XX:+UseParallelGC"]
-    quiet = ["-Xlog:disable", "-Xlog:all=warning:stderr", "-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider"]
-    command = [f"{JDK}java", *memory, *quiet, *jvm_options, "-cp", CLASS_PATH, "io.millrace.bench.compare.LoadMain"]
-    LOG.parent.mkdir(exist_ok=True)
-    with LOG.open("w") as log, subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True) as process:
-        try:
-            yield Load(process)
-        finally:
-            process.kill()
+def _with_writeback(figures: Figures) -> Figures:
+    """Adds the rate that includes the time to write the page cache to the disk."""
+    start = time.monotonic()
+    os.sync()
+    return figures | {"synced_mb_per_s": figures["mb"] / (figures["mb"] / figures["mb_per_s"] + time.monotonic() - start)}
 
 
 def _perf_test(cluster: Cluster, prefetch: int, seconds: int) -> Figures:

@@ -2,27 +2,39 @@
 
 import os
 import shutil
+import statistics
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 
 from .clusters import HOME, Cluster
-from .loads import Figures, Load, Turn
-from .usage import usage_of
+from .generator import WorkloadError
+from .loads import Load
+from .usage import Usage, usage_of
+from .workloads import READINGS, Figures, Turn
 
 # A cluster is warm when the compilers of its brokers and of the client had at most this share of their CPU time, twice in a row.
 WARM_COMPILER_SHARE = 0.05
 WARM_SLICES = 2
 
-# Nothing is deleted while a cluster runs, since that work would fall into other turns. These limits of a turn bound the disk space.
-WARM_UP_MEGABYTES = 32
-ROUND_MEGABYTES = 256
 MIN_FREE_BYTES = 4e9
 
 IDLE_CHECK_SECONDS = 0.2
 IDLE_CPU_SECONDS = 0.045
 IDLE_WRITTEN_BYTES = 1e6
 MAX_IDLE_WAIT_SECONDS = 5
+MAX_IDLE_WAIT_AFTER_READS_SECONDS = 1.5
+QUIET_DISK_SECONDS = 2
+MAX_QUIET_DISK_WAIT_SECONDS = 60
+
+# Beyond these limits, a result gets a warning.
+MAX_OTHERS_CPUS = 0.2
+MAX_COMPILER_SHARE = 0.25
+MIN_COLD_READ_SHARE = 0.7
+MAX_CACHED_READ_SHARE = 0.1
+
+Results = dict[Turn, list[Figures]]
 
 _START = time.monotonic()
 
@@ -32,71 +44,152 @@ def log(text: str) -> None:
     print(f"{minutes:2}:{seconds:02} {text}", file=sys.stderr, flush=True)
 
 
+class Notes:
+    """Collects the failures, and the reasons to distrust a figure."""
+
+    def __init__(self) -> None:
+        self.lines: list[str] = []
+        self.has_failures = False
+
+    def add(self, line: str) -> None:
+        log(line)
+        self.lines.append(line)
+
+    @contextmanager
+    def attempt(self, what: str) -> Iterator[None]:
+        """Records a failure, so that the run continues with the other rows."""
+        try:
+            yield
+        except Exception as error:
+            self.has_failures = True
+            self.add(f"The {what} failed: {type(error).__name__}: {error}")
+
+
 class Rounds:
-    def __init__(self, load: Load, clusters: Sequence[Cluster]) -> None:
+    """A turn that has failed is not repeated, and has no results."""
+
+    def __init__(self, load: Load, clusters: Sequence[Cluster], notes: Notes) -> None:
         self.load = load
         self.clusters = clusters
-        self.warnings: list[str] = []
-        """The reasons to distrust the figures."""
+        self.notes = notes
+        self.failed: set[Turn] = set()
+
+    def write_histories(self, turns: Sequence[Turn], rounds: int) -> None:
+        """Writes the missing topics of these turns, and waits until the brokers have stopped rewriting them."""
+        readings = self.load.readings
+        needed = dict.fromkeys((turn.cluster, turn.history(number)) for turn in turns if turn.workload in READINGS for number in (None, *range(rounds)))
+        missing = [each for each in needed if each not in readings.written and each[0].is_running()]
+        for cluster, history in missing:
+            log(f"Writing {history.topic} to {cluster.title}")
+            with self.notes.attempt(f"writing of {history.topic} to {cluster.title}"):
+                readings.write(cluster, history)
+        for cluster in dict.fromkeys(cluster for cluster, _ in missing):
+            with self.notes.attempt(f"writing of the filler to {cluster.title}"):
+                readings.displace_tails(cluster)
+        if missing and not self.await_idle(MAX_QUIET_DISK_WAIT_SECONDS, QUIET_DISK_SECONDS, float("inf")):
+            self.notes.add(f"The brokers were still writing {MAX_QUIET_DISK_WAIT_SECONDS} s after the topics were filled.")
 
     def warm_up(self, turns: Sequence[Turn], turn_seconds: float, max_seconds_per_cluster: float) -> None:
-        """Runs each turn at least once. A cluster that is warm leaves its time to the others."""
-        shares: dict[Cluster, list[float]] = {cluster: [] for cluster in self.clusters}
-        deadline = time.monotonic() + max_seconds_per_cluster * len(shares)
-        while shares:
-            for cluster, history in list(shares.items()):
-                pids = [*cluster.pids(), self.load.process.pid]
-                before = usage_of(pids)
-                for turn in turns:
-                    if turn.cluster == cluster:
-                        self._run(turn, turn_seconds, WARM_UP_MEGABYTES)
-                history.append(usage_of(pids).since(before).compiler_share)
-                log(f"Warming up {cluster.title}: the compilers have {history[-1]:.0%} of the CPU time")
-                if len(history) >= WARM_SLICES and max(history[-WARM_SLICES:]) <= WARM_COMPILER_SHARE:
-                    del shares[cluster]
-            if time.monotonic() >= deadline:
-                break
-        for cluster, history in shares.items():
-            self.warnings.append(f"The warm-up of {cluster.title} reached its maximum time, with {history[-1]:.0%} of the CPU time in the compilers.")
+        """Runs each turn at least once."""
+        for cluster in self.clusters:
+            shares: list[float] = []
+            deadline = time.monotonic() + max_seconds_per_cluster
+            while own := [turn for turn in turns if turn.cluster == cluster and turn not in self.failed]:
+                before = self._usage([cluster], self.load.generator.process.pid)
+                for turn in own:
+                    with self._attempt(turn):
+                        if not shares and turn.workload in READINGS:
+                            self.load.readings.cache(turn)
+                        self._run(turn, turn_seconds, None)
+                shares.append(self._usage([cluster], self.load.generator.process.pid).since(before).compiler_share)
+                if time.monotonic() >= deadline or (len(shares) >= WARM_SLICES and max(shares[-WARM_SLICES:]) <= WARM_COMPILER_SHARE):
+                    log(f"Warmed up {own[0].workload} on {cluster.title}: the compilers have {shares[-1]:.0%} of the CPU time")
+                    break
 
-    def measure(self, turns: Sequence[Turn], rounds: int, seconds: float) -> dict[Turn, list[Figures]]:
+    def measure(self, turns: Sequence[Turn], rounds: int, seconds: float) -> Results:
         """Returns the figures of each round. The order of the turns is reversed after each round."""
-        results: dict[Turn, list[Figures]] = {turn: [] for turn in turns}
-        self._await_idle()
+        results: Results = {turn: [] for turn in turns}
+        self._await_idle_after(turns[0])
         log(f"Measuring {turns[0].workload}")
-        disturbed = 0
         for number in range(rounds):
             for turn in turns[:: -1 if number % 2 else 1]:
-                pids = turn.cluster.pids()
-                before = usage_of(pids)
-                figures = self._run(turn, seconds, ROUND_MEGABYTES)
-                disturbed += not self._await_idle()
-                if "records" in figures:
-                    # The wait is included, so that work that the brokers do after the acknowledgement counts.
-                    used = usage_of(pids).since(before)
-                    cpu = used.cpu_seconds - used.compiler_seconds
-                    figures |= {"cpu_ms": cpu * 1000 / figures["records"], "cpu_per_gb": cpu * 1000 / figures["mb"], "compiler_share": used.compiler_share}
-                results[turn].append(figures)
-                name = f"{turn.cluster.title}{' with flush' if turn.flushes else ''}, {turn.client}"
-                log(f"  {name}: {' '.join(f'{figure}={value:.4g}' for figure, value in sorted(figures.items()))}")
-        if disturbed and turns[0].workload != "failover":  # A restarted broker compiles for minutes.
-            self.warnings.append(f"After {disturbed} of {rounds * len(turns)} turns of {turns[0].workload}, brokers were still busy when the next turn began.")
+                if turn not in self.failed:
+                    with self._attempt(turn):
+                        results[turn].append(self._measure_turn(turn, seconds, number))
+        results = {turn: [] if turn in self.failed else figures for turn, figures in results.items()}
+        for turn, figures in results.items():
+            if doubts := list(_doubts(turn, figures)):
+                self.notes.add(f"The {_name(turn)}: {'; '.join(doubts)}.")
         return results
 
-    def _run(self, turn: Turn, seconds: float, max_megabytes: int) -> Figures:
-        if shutil.disk_usage(HOME).free < MIN_FREE_BYTES:
-            raise SystemExit(f"The disk of {HOME} is nearly full. Free some space, or select fewer rows, rounds or builds.")
-        return self.load.run(turn, seconds, max_megabytes)
-
-    def _await_idle(self) -> bool:
+    def await_idle(self, max_seconds: float = MAX_IDLE_WAIT_SECONDS, check_seconds: float = IDLE_CHECK_SECONDS, cpu_seconds: float = IDLE_CPU_SECONDS) -> bool:
         """Writes the page cache, and waits for followers, compilers and other background work. Returns false if that takes too long."""
         os.sync()
-        deadline = time.monotonic() + MAX_IDLE_WAIT_SECONDS
-        after = [usage_of(cluster.pids()) for cluster in self.clusters]
+        deadline = time.monotonic() + max_seconds
+        after = [self._usage([cluster]) for cluster in self.clusters]
         while time.monotonic() < deadline:
-            time.sleep(IDLE_CHECK_SECONDS)
-            before, after = after, [usage_of(cluster.pids()) for cluster in self.clusters]
+            time.sleep(check_seconds)
+            before, after = after, [self._usage([cluster]) for cluster in self.clusters]
             used = [now.since(earlier) for now, earlier in zip(after, before, strict=True)]
-            if all(each.cpu_seconds <= IDLE_CPU_SECONDS and each.written_bytes <= IDLE_WRITTEN_BYTES for each in used):
+            if all(each.cpu_seconds <= cpu_seconds and each.written_bytes <= IDLE_WRITTEN_BYTES for each in used):
                 return True
         return False
+
+    def _await_idle_after(self, turn: Turn) -> None:
+        self.await_idle(MAX_IDLE_WAIT_AFTER_READS_SECONDS if turn.workload in READINGS else MAX_IDLE_WAIT_SECONDS)
+
+    def _measure_turn(self, turn: Turn, seconds: float, number: int) -> Figures:
+        others = [cluster for cluster in self.clusters if cluster != turn.cluster]
+        client = [self.load.generator.process.pid]
+        client_before = usage_of(client)
+        start, others_before, before = time.monotonic(), self._usage(others), self._usage([turn.cluster])
+        figures = self._run(turn, seconds, number)
+        after = usage_of(turn.cluster.pids())
+        others_cpus = self._usage(others).since(others_before).cpu_seconds / (time.monotonic() - start)
+        client_cpus = usage_of(client).since(client_before).cpu_seconds / (time.monotonic() - start)
+        self._await_idle_after(turn)
+        if "records" in figures:
+            # Writes include the wait, so that work that the brokers do after the acknowledgement counts.
+            used = (after if turn.workload in READINGS else usage_of(turn.cluster.pids())).since(before)
+            cpu = used.cpu_seconds - used.compiler_seconds
+            figures |= {"cpu_ms": cpu * 1000 / figures["records"], "cpu_per_gb": cpu * 1000 / figures["mb"], "disk_reads": used.read_bytes / 1e6 / figures["mb"]}
+            figures |= {"compiler_share": used.compiler_share, "others_cpus": others_cpus, "client_cpus": client_cpus}
+        log(f"  {turn.title}: {' '.join(f'{figure}={value:.4g}' for figure, value in sorted(figures.items()))}")
+        return figures
+
+    @contextmanager
+    def _attempt(self, turn: Turn) -> Iterator[None]:
+        self.failed.add(turn)
+        with self.notes.attempt(_name(turn)):
+            yield
+            self.failed.remove(turn)
+
+    def _run(self, turn: Turn, seconds: float, round_number: int | None) -> Figures:
+        if shutil.disk_usage(HOME).free < MIN_FREE_BYTES:
+            raise WorkloadError(f"The disk of {HOME} is nearly full. Free some space, or select fewer rows, rounds or builds.")
+        if not turn.cluster.is_running():
+            raise WorkloadError(f"A broker has stopped. See {HOME}/logs/{turn.cluster.name}.")
+        return self.load.run(turn, seconds, round_number)
+
+    @staticmethod
+    def _usage(clusters: Sequence[Cluster], *other_pids: int) -> Usage:
+        return usage_of([*other_pids, *(pid for cluster in clusters if cluster.is_running() for pid in cluster.pids())])
+
+
+def _name(turn: Turn) -> str:
+    return f"workload {turn.workload} ({turn.title}, brokers: {turn.cluster.brokers})"
+
+
+def _doubts(turn: Turn, rounds: Sequence[Figures]) -> Iterator[str]:
+    if not rounds or "records" not in rounds[0]:
+        return
+    others, compilers, reads = (statistics.median(each[name] for each in rounds) for name in ("others_cpus", "compiler_share", "disk_reads"))
+    if others > MAX_OTHERS_CPUS:
+        yield f"the other systems used {others:.2f} CPUs"
+    if compilers > MAX_COMPILER_SHARE:
+        yield f"the compilers had {compilers:.0%} of the CPU time"
+    reading = READINGS.get(turn.workload)
+    if reading and reading.is_cold and reads < MIN_COLD_READ_SHARE:
+        yield f"only {reads:.0%} came from the disk, so raise --filler"
+    if reading and not reading.is_cold and reading.action != "latency" and reads > MAX_CACHED_READ_SHARE:
+        yield f"{reads:.0%} came from the disk"

@@ -11,43 +11,82 @@ class Row:
     """The name for --only."""
     title: str
     workload: str
-    figure: str
+    figures: tuple[str, ...]
     client: str
-    """The client of Millrace: kafka, kafka-batches, native or amqp."""
+    """The client of Millrace: native, amqp, or kafka with an optional suffix for its settings."""
     rival_client: str
     """The client of the other system."""
 
 
-def _default_clients(group: str, workload: str, title: str, **units: str) -> list[Row]:
-    return [Row(group, f"{title}, {name}: {unit}", workload, figure, client, "kafka") for client, name in CLIENTS.items() for figure, unit in units.items()]
+def _both_clients(group: str, workload: str, title: str, kafka: str = "kafka", **units: str) -> list[Row]:
+    clients = {kafka: CLIENTS["kafka"], "native": CLIENTS["native"]}
+    return [Row(group, f"{title}, {name}: {unit}", workload, (figure,), client, kafka) for client, name in clients.items() for figure, unit in units.items()]
 
 
-def _large_batches(group: str, workload: str, title: str, **units: str) -> list[Row]:
-    clients = {"kafka-batches": CLIENTS["kafka"], "native": CLIENTS["native"]}
-    return [Row(group, f"{title}, {name}: {unit}", workload, figure, client, "kafka-batches") for client, name in clients.items() for figure, unit in units.items()]
+def _row(workload: str, title: str, *figures: str, client: str = "kafka", group: str = "") -> Row:
+    return Row(group or workload, title, workload, figures, client, "kafka" if client == "native" else client)
 
+
+def _cached(workload: str, title: str, client: str = "kafka", group: str = "") -> Row:
+    return _row(workload, f"{title}: MB/s; CPU s/GB", "mb_per_s", "cpu_per_gb", client=client, group=group)
+
+
+def _cold(workload: str, title: str, client: str = "kafka") -> Row:
+    return _row(workload, f"{title}: MB/s; CPU s/GB; disk bytes per byte", "mb_per_s", "cpu_per_gb", "disk_reads", client=client)
+
+
+STREAMING = [
+    _row("sustained", "{minutes:g} minutes of writes with retention and a consumer: MB/s; CPU s/GB", "synced_mb_per_s", "cpu_per_gb", client="kafka-batches"),
+    _row("sustained", "Those writes on all replicas; the disk alone: MB/s", "replicas_mb_per_s", "disk_mb_per_s", client="kafka-batches"),
+    _cached("replay", "Cached replay"),
+    _cached("replay", "Cached replay, native client", "native"),
+    _cold("replay-cold", "Cold replay"),
+    _cold("replay-cold", "Cold replay, native client", "native"),
+    _cached("replay-100", "Cached replay of 100 partitions"),
+    _cached("replay-1000", "Cached replay of 1,000 partitions"),
+    _cold("flights", "Cold replay of flights, 100 partitions"),
+    _cold("flights-lz4", "Cold replay of flights with lz4, 100 partitions"),
+    _row("flights-one", "Cold replay of flights, one partition: MB/s; disk bytes per byte", "mb_per_s", "disk_reads"),
+    _row("flights-lz4-one", "Cold replay of flights with lz4, one partition: MB/s; disk bytes per byte", "mb_per_s", "disk_reads"),
+    _row("latency-100", "One record to a consumer of 100 partitions: ms; CPU ms", "median_ms", "cpu_ms"),
+    _row("latency-1000", "One record to a consumer of 1,000 partitions: ms; CPU ms", "median_ms", "cpu_ms"),
+    _row("tail", "Tail reader beside a replay: 99th percentile ms; MB/s of the replay", "p99_ms", "mb_per_s", client="kafka-immediate"),
+]
+MEMORY = [
+    _row("memory", f"{title} after 1 GB of replay; after 10 GB; with 200 stalled consumers: MiB", f"{kind}_1_gb", f"{kind}_10_gb", f"{kind}_stalled")
+    for kind, title in (("heap", "Live heap"), ("direct", "Direct memory"))
+]
+OTHER_READS = [
+    _cold("singles", "Cold replay of single records, 100 partitions"),
+    _row("singles-one", "Cold replay of single records, one partition: MB/s; disk bytes per byte", "mb_per_s", "disk_reads"),
+    _cached("librdkafka", "Cached replay, librdkafka"),
+    _cached("replay-1000", "Cached replay of 1,000 partitions, native client", "native", "native-1000"),
+    _row("latency-1000", "One record to a native consumer of 1,000 partitions: ms; CPU ms", "median_ms", "cpu_ms", client="native", group="native-1000"),
+]
+# These rows of all setups form one table. The others have a table for each setup.
+SUMMARY = [*STREAMING, *OTHER_READS, *MEMORY]
 
 # Rows with the same workload are measured in the same rounds, and share the turns that they have in common.
 SMALL_WRITES = [
-    *_default_clients("one-at-a-time", "one-at-a-time", "One record at a time", median_ms="ms until consumed", ack_ms="ms until acknowledged", cpu_ms="CPU ms per record"),
-    *_default_clients("end-to-end", "end-to-end", "1,000 records/s", median_ms="median ms", p99_ms="99th percentile ms", cpu_ms="CPU ms per record"),
-    *_default_clients("one-partition", "one-partition", "One partition", mb_per_s="MB/s"),
-    *_default_clients("six-partitions", "produce", "Six partitions", mb_per_s="MB/s"),
+    *_both_clients("one-at-a-time", "one-at-a-time", "One record at a time", median_ms="ms until consumed", ack_ms="ms until acknowledged", cpu_ms="CPU ms per record"),
+    *_both_clients("end-to-end", "end-to-end", "1,000 records/s", "kafka-immediate", median_ms="median ms", p99_ms="99th percentile ms", cpu_ms="CPU ms per record"),
+    *_both_clients("one-partition", "one-partition", "One partition", mb_per_s="MB/s"),
+    *_both_clients("six-partitions", "produce", "Six partitions", mb_per_s="MB/s"),
 ]
-BATCHES = _large_batches("batches", "produce", "Large batches", mb_per_s="MB/s", cpu_per_gb="CPU seconds per GB")
-REPLAY = _large_batches("replay", "replay", "Replay", mb_per_s="MB/s")
-TRANSACTIONS = [Row("transactions", "One producer, 100 records each: transactions/s", "transactions", "rate", "kafka", "kafka")]
+BATCHES = _both_clients("batches", "produce", "Large batches", "kafka-batches", mb_per_s="MB/s", synced_mb_per_s="MB/s with writeback", cpu_per_gb="CPU seconds per GB")
+PRODUCERS = _both_clients("producers", "producers", "Four producers", mb_per_s="MB/s", cpu_per_gb="CPU seconds per GB")
+TRANSACTIONS = [Row("transactions", "One producer, 100 records each: transactions/s", "transactions", ("rate",), "kafka", "kafka")]
 SHARE_GROUP = [
-    Row("share-group", "`ShareConsumerPerformance`: records/s", "share-group", "rate", "kafka", "kafka"),
-    Row("share-group", "`ShareConsumerPerformance`, after the first record: records/s", "share-group", "steady_rate", "kafka", "kafka"),
+    Row("share-group", "`ShareConsumerPerformance`: records/s", "share-group", ("rate",), "kafka", "kafka"),
+    Row("share-group", "`ShareConsumerPerformance`, after the first record: records/s", "share-group", ("steady_rate",), "kafka", "kafka"),
 ]
 QUEUE = [
-    Row("queue", "Ten consumers with prefetch 100: messages/s", "queue", "rate", "amqp", "amqp"),
-    Row("queue", "Ten consumers with prefetch 100: median ms", "queue", "median_ms", "amqp", "amqp"),
-    Row("queue", "Ten consumers with prefetch 1: messages/s", "queue-prefetch-1", "rate", "amqp", "amqp"),
-    Row("request-reply", "Request and direct reply: median ms", "request-reply", "median_ms", "amqp", "amqp"),
+    Row("queue", "Ten consumers with prefetch 100: messages/s", "queue", ("rate",), "amqp", "amqp"),
+    Row("queue", "Ten consumers with prefetch 100: median ms", "queue", ("median_ms",), "amqp", "amqp"),
+    Row("queue", "Ten consumers with prefetch 1: messages/s", "queue-prefetch-1", ("rate",), "amqp", "amqp"),
+    Row("request-reply", "Request and direct reply: median ms", "request-reply", ("median_ms",), "amqp", "amqp"),
 ]
-FAILOVER = [Row("failover", "Longest pause after `kill -9` of a leader: s", "failover", "pause_s", "kafka", "kafka")]
+FAILOVER = [Row("failover", "Longest pause after `kill -9` of a leader: s", "failover", ("pause_s",), "kafka", "kafka")]
 
 
 @dataclass(frozen=True)
@@ -61,7 +100,16 @@ class Setup:
 
 
 SETUPS = {
-    "cluster": Setup("Three brokers", 3, False, 480, [*SMALL_WRITES, *BATCHES, *REPLAY, *TRANSACTIONS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
-    "standalone": Setup("One broker", 1, False, 160, SMALL_WRITES),
+    "cluster": Setup("Three brokers", 3, False, 480, [*STREAMING, *OTHER_READS, *SMALL_WRITES, *BATCHES, *PRODUCERS, *TRANSACTIONS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
+    "standalone": Setup("One broker", 1, False, 160, [*SUMMARY, *SMALL_WRITES, *BATCHES, *PRODUCERS]),
     "tls": Setup("Three brokers with TLS", 3, True, 300, BATCHES),
+}
+ALL = [row for setup in SETUPS.values() for row in setup.rows]
+# The rows for each name of --only.
+SELECTIONS = {
+    "default": STREAMING + MEMORY,
+    "reads": [row for row in STREAMING + MEMORY if row.group != "sustained"],
+    "writes": SMALL_WRITES + BATCHES,
+    "all": ALL,
+    **{each.group: [row for row in ALL if row.group == each.group] for each in ALL},
 }

@@ -5,8 +5,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from .clusters import Cluster
-from .loads import Figures, Turn
-from .rows import Row
+from .rounds import Results, log
+from .rows import MEMORY, SUMMARY, Row
+from .workloads import Turn
 
 
 @dataclass(frozen=True)
@@ -19,7 +20,9 @@ class Column:
         return f"{self.cluster.title} with `flush.messages=1`" if self.flushes else self.cluster.title
 
     def turn(self, row: Row) -> Turn | None:
-        if self.flushes and row.workload in ("replay", "share-group", "failover"):
+        if self.flushes and (row in SUMMARY or row.workload in ("share-group", "failover")):
+            return None
+        if row in MEMORY and self.cluster.system != "millrace":
             return None
         if self.cluster.number and row.workload in ("transactions", "share-group"):
             return None  # Another build may lack them.
@@ -36,9 +39,9 @@ class Table:
         self.columns = [column for column in columns if any(column.turn(row) for row in rows)]
         self.builds = [column for column in self.columns if column.cluster.number]
 
-    def turns(self) -> list[Turn]:
+    def turns(self, workload: str | None = None) -> list[Turn]:
         """Returns each turn once, even if several cells show its figures."""
-        return list(dict.fromkeys(turn for column in self.columns for row in self.rows if (turn := column.turn(row))))
+        return list(dict.fromkeys(turn for column in self.columns for row in self.rows if workload in (None, row.workload) and (turn := column.turn(row))))
 
     def print_head(self) -> None:
         titles = [self.title, *(column.title for column in self.columns), *(f"{self.columns[0].title} / {build.title}" for build in self.builds)]
@@ -46,19 +49,54 @@ class Table:
         _print_line(titles)
         _print_line(["---"] * len(titles))
 
-    def print_rows(self, workload: str, results: dict[Turn, list[Figures]]) -> None:
+    def print_rows(self, workload: str, results: Results) -> None:
         for row in (row for row in self.rows if row.workload == workload):
-            values = {column: [each[row.figure] for each in results[turn]] if (turn := column.turn(row)) else [] for column in self.columns}
+            values = {column: [each[row.figures[0]] for each in results[turn]] if (turn := column.turn(row)) else [] for column in self.columns}
             ratios = [[ours / theirs for ours, theirs in zip(values[self.columns[0]], values[build], strict=False) if theirs] for build in self.builds]
             _print_line([row.title, *map(_cell, [*values.values(), *ratios])])
+
+
+class Summary:
+    """The table of all setups. A cell has the medians of its figures, and a ratio divides Millrace's by another system's."""
+
+    def __init__(self, minutes: float) -> None:
+        self.minutes = minutes
+        self.columns: dict[str, dict[Row, str]] = {}
+
+    def add(self, table: Table, workload: str, results: Results) -> None:
+        """Also logs the rows, with their ranges."""
+        for row in (row for row in table.rows if row.workload == workload):
+            values = {column: [[each[name] for each in results[turn]] for name in row.figures] for column in table.columns if (turn := column.turn(row))}
+            ranges = (f"{column.title} {'; '.join(map(_cell, figures))}" for column, figures in values.items())
+            log(f"Result: {table.title} | {self._title(row)} | {' | '.join(ranges)}")
+            medians = {column: [statistics.median(each) for each in figures if each] for column, figures in values.items()}
+            for column, figures in medians.items():
+                self.columns.setdefault(f"{table.title}: {column.title}", {})[row] = "; ".join(map(_number, figures)) or "failed"
+                if column != table.columns[0]:
+                    pairs = zip(row.figures, medians[table.columns[0]], figures, strict=False)
+                    ratios = (_number(ours / theirs) if theirs else "–" for name, ours, theirs in pairs if not name.startswith("disk_"))
+                    self.columns.setdefault(f"{table.title}: ratio to {column.title}", {})[row] = "; ".join(ratios)
+
+    def print(self) -> None:
+        if self.columns:
+            print()
+            _print_line(["Workload", *self.columns])
+            _print_line(["---"] * (1 + len(self.columns)))
+        for row in SUMMARY:
+            if any(cells := [column.get(row, "") for column in self.columns.values()]):
+                _print_line([self._title(row), *cells])
+
+    def _title(self, row: Row) -> str:
+        return row.title.format(minutes=self.minutes)
 
 
 def _print_line(cells: Sequence[str]) -> None:
     print(f"| {' | '.join(cells)} |", flush=True)
 
 
-def _cell(values: list[float]) -> str:
-    def text(value: float) -> str:
-        return f"{value:,.0f}" if value >= 20 else f"{value:.1f}" if value >= 2 else f"{value:.2f}"
+def _number(value: float) -> str:
+    return f"{value:,.0f}" if value >= 20 else f"{value:.1f}" if value >= 2 else f"{value:.2f}"
 
-    return f"{text(statistics.median(values))} ({text(min(values))}–{text(max(values))})" if values else ""
+
+def _cell(values: list[float]) -> str:
+    return f"{_number(statistics.median(values))} ({_number(min(values))}–{_number(max(values))})" if values else ""

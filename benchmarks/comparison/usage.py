@@ -15,11 +15,13 @@ class Usage:
     compiler_seconds: float
     """The part of the CPU time that the JIT compilers used."""
     written_bytes: int
+    read_bytes: int
+    """From the disk, not from the page cache."""
 
     def since(self, earlier: "Usage") -> "Usage":
         # With many CPUs the JVM ends idle compiler threads, and their time leaves the sum.
         compiler_seconds = max(0, self.compiler_seconds - earlier.compiler_seconds)
-        return Usage(self.cpu_seconds - earlier.cpu_seconds, compiler_seconds, self.written_bytes - earlier.written_bytes)
+        return Usage(self.cpu_seconds - earlier.cpu_seconds, compiler_seconds, self.written_bytes - earlier.written_bytes, self.read_bytes - earlier.read_bytes)
 
     @property
     def compiler_share(self) -> float:
@@ -28,15 +30,17 @@ class Usage:
 
 def usage_of(pids: Iterable[int]) -> Usage:
     """Returns the sum since the start of the processes."""
-    cpu, compiler, written = 0.0, 0.0, 0
+    cpu, compiler, written, read = 0.0, 0.0, 0, 0
     for process in (Path(f"/proc/{pid}") for pid in pids):
         cpu += _name_and_seconds(process)[1]
-        written += int((process / "io").read_text().partition("\nwrite_bytes:")[2].split()[0])
+        io = dict(line.split(": ") for line in (process / "io").read_text().splitlines())
+        written += int(io["write_bytes"])
+        read += int(io["read_bytes"])
         for thread in (process / "task").iterdir():
             with suppress(FileNotFoundError, ProcessLookupError):  # The thread has ended.
                 name, seconds = _name_and_seconds(thread)
                 compiler += seconds if name in COMPILER_THREADS else 0
-    return Usage(cpu, compiler, written)
+    return Usage(cpu, compiler, written, read)
 
 
 def _name_and_seconds(task: Path) -> tuple[str, float]:

@@ -33,7 +33,8 @@ log.dirs=$data/node$i
 default.replication.factor=$replicas
 min.insync.replicas=$((replicas / 2 + 1))
 offsets.topic.replication.factor=$replicas
-log.segment.delete.delay.ms=0
+log.segment.delete.delay.ms=1000
+log.retention.check.interval.ms=5000
 END
     if [ "$protocol" = SSL ]; then
         cat "$MR_BENCH_HOME/certs/$i"/broker.{key,pem} >"$data/node$i.pem"
@@ -46,7 +47,7 @@ ssl.truststore.location=$MR_BENCH_HOME/certs/ca.pem
 END
     fi
     if [ ! -f "$data/node$i/meta.properties" ]; then
-        "${java[@]}" kafka.tools.StorageTool format -t bXJiZW5jaG1yYmVuY2htcg -c "$config" >"$logs/format$i.log"
+        "${java[@]}" -XX:TieredStopAtLevel=1 kafka.tools.StorageTool format -t bXJiZW5jaG1yYmVuY2htcg -c "$config" >"$logs/format$i.log"
     fi
     # These are the JVM options of Kafka's own start script.
     "${java[@]}" -Xms1g -Xmx1g -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -XX:InitiatingHeapOccupancyPercent=35 \

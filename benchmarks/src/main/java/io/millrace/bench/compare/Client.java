@@ -1,12 +1,16 @@
 package io.millrace.bench.compare;
 
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** What the workloads need from a client library. */
 interface Client extends AutoCloseable {
-    /** Reads all partitions of a topic. */
+    /** A consumer that is connected and knows its first offsets. */
     interface Reader extends AutoCloseable {
+        /** Moves to the first offsets. Nothing is fetched before the first call. */
+        void start();
+
         /** Passes the values of the next records to {@code sink}, after a short wait if there are none. */
         void poll(Consumer<byte[]> sink);
 
@@ -24,12 +28,12 @@ interface Client extends AutoCloseable {
      *
      * @param done receives null when the record is acknowledged, or the error
      */
-    void send(String topic, byte[] value, Consumer<@Nullable Throwable> done);
+    void send(String topic, byte @Nullable [] key, byte[] value, Consumer<@Nullable Throwable> done);
 
     /** Waits for the outcome of all records that were sent. */
     void flush();
 
-    Reader read(Topic topic, boolean isFromStart);
+    Reader read(String topic, IntStream numbers, boolean isFromStart);
 
     @Override
     void close();

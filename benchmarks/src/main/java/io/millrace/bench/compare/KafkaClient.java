@@ -12,6 +12,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
@@ -66,8 +67,12 @@ final class KafkaClient implements Client {
     }
 
     @Override
-    public void send(String topic, byte[] value, Consumer<@Nullable Throwable> done) {
-        var unused = producer.send(new ProducerRecord<>(topic, value), (stored, error) -> done.accept(error));
+    public void send(String topic, byte @Nullable [] key, byte[] value, Consumer<@Nullable Throwable> done) {
+        sendRecord(new ProducerRecord<>(topic, key, value), (stored, error) -> done.accept(error));
+    }
+
+    void sendRecord(ProducerRecord<byte[], byte[]> record, Callback done) {
+        var unused = producer.send(record, done);
     }
 
     @Override
@@ -76,14 +81,18 @@ final class KafkaClient implements Client {
     }
 
     @Override
-    public Reader read(Topic topic, boolean isFromStart) {
+    public Reader read(String topic, IntStream numbers, boolean isFromStart) {
         var consumer = new KafkaConsumer<>(connection, new ByteArrayDeserializer(), new ByteArrayDeserializer());
-        List<TopicPartition> partitions = IntStream.range(0, topic.partitions())
-                .mapToObj(number -> new TopicPartition(topic.name(), number))
-                .toList();
+        List<TopicPartition> partitions =
+                numbers.mapToObj(number -> new TopicPartition(topic, number)).toList();
         consumer.assign(partitions);
-        (isFromStart ? consumer.beginningOffsets(partitions) : consumer.endOffsets(partitions)).forEach(consumer::seek);
+        var offsets = isFromStart ? consumer.beginningOffsets(partitions) : consumer.endOffsets(partitions);
         return new Reader() {
+            @Override
+            public void start() {
+                offsets.forEach(consumer::seek);
+            }
+
             @Override
             public void poll(Consumer<byte[]> sink) {
                 consumer.poll(Duration.ofMillis(100)).forEach(record -> sink.accept(record.value()));

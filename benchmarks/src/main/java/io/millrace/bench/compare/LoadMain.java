@@ -12,11 +12,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Runs one command for each line of standard input, so that the JVM stays warm between rounds and between clusters.
  * A request is a line of {@code name=value} pairs with tabs between them, and its answer has spaces between them.
- * The first request that names a client or a topic creates it.
+ * The first request that names a client or a topic creates it, unless it has {@code exists=true}.
  */
 public final class LoadMain {
     private static final Map<String, Object> LARGE_BATCHES =
@@ -28,8 +29,12 @@ public final class LoadMain {
      */
     private static final int MAX_BACKLOG_OF_SMALL_BATCHES = 4096;
 
+    private static final int PRODUCERS = 4;
+    private static final int LINGER_UNTIL_FLUSH_MILLIS = 10_000;
+    private static final String SETTING_PREFIX = "topic.";
+
     private final Map<List<String>, Client> clients = new HashMap<>();
-    private final Map<List<String>, Workloads> topics = new HashMap<>();
+    private final Map<List<Object>, Workloads> topics = new HashMap<>();
 
     private LoadMain() {}
 
@@ -46,6 +51,23 @@ public final class LoadMain {
 
         int number(String name) {
             return Integer.parseInt(text(name));
+        }
+
+        Request with(String name, Object value) {
+            Map<String, String> changed = new HashMap<>(values);
+            changed.put(name, value.toString());
+            return new Request(changed);
+        }
+
+        List<String> clientKey() {
+            return List.of(text("bootstrap"), text("client"), values.getOrDefault("instance", "0"));
+        }
+
+        Topic topic() {
+            Map<String, String> settings = values.keySet().stream()
+                    .filter(name -> name.startsWith(SETTING_PREFIX))
+                    .collect(Collectors.toMap(name -> name.substring(SETTING_PREFIX.length()), this::text));
+            return new Topic(text("topic"), number("partitions"), number("replicas"), settings);
         }
 
         Duration time() {
@@ -71,8 +93,24 @@ public final class LoadMain {
     private Map<String, Double> run(Request request) {
         return switch (request.text("command")) {
             case "produce", "one-partition" -> workloads(request).produce(request.time(), request.number("megabytes"));
-            case "replay" -> workloads(request).replay(request.time(), request.number("megabytes"));
-            case "one-at-a-time" -> workloads(request).oneAtATime(request.time());
+            case "producers" ->
+                Workloads.produceTogether(producers(request), request.time(), request.number("megabytes"));
+            case "sustained" -> workloads(request).sustain(request.time(), request.number("megabytes"));
+            case "write-random" -> history(request).writeRandom(request.number("megabytes"), request.number("run"));
+            case "write-flights" -> history(request).writeFlights(Path.of(request.text("file")));
+            case "replay" -> {
+                try (Replay replay = replay(request)) {
+                    yield replay.once();
+                }
+            }
+            case "tail" -> {
+                Workloads tail = workloads(request);
+                try (Replay replay = replay(request)) {
+                    yield replay.beside(() -> tail.endToEnd(request.time()));
+                }
+            }
+            case "one-at-a-time" -> workloads(request).oneAtATime(request.time(), false);
+            case "keyed-one-at-a-time" -> workloads(request).oneAtATime(request.time(), true);
             case "end-to-end" -> workloads(request).endToEnd(request.time());
             case "transactions" -> workloads(request).transactions((KafkaClient) client(request), request.time());
             case "prepare-share-group" -> {
@@ -95,15 +133,29 @@ public final class LoadMain {
         };
     }
 
+    private History history(Request request) {
+        return new History((KafkaClient) client(request), request.topic(), request.number("flush"));
+    }
+
+    private Replay replay(Request request) {
+        IntStream partitions = IntStream.rangeClosed(request.number("first"), request.number("last"));
+        Client.Reader reader = client(request).read(request.text("history"), partitions, true);
+        return new Replay(reader, request.number("count"), System::nanoTime);
+    }
+
+    private List<Workloads> producers(Request request) {
+        return IntStream.range(0, PRODUCERS)
+                .mapToObj(number -> workloads(request.with("instance", number).with("exists", number > 0)))
+                .toList();
+    }
+
     private Workloads workloads(Request request) {
-        return topics.computeIfAbsent(List.of(request.text("bootstrap"), request.text("topic")), key -> {
-            Topic topic = new Topic(
-                    request.text("topic"),
-                    request.number("partitions"),
-                    request.number("replicas"),
-                    Boolean.parseBoolean(request.text("flushes")) ? Map.of("flush.messages", "1") : Map.of());
+        return topics.computeIfAbsent(List.of(request.clientKey(), request.text("topic")), key -> {
+            Topic topic = request.topic();
             Client client = client(request);
-            client.createTopic(topic);
+            if (!Boolean.parseBoolean(request.values().get("exists"))) {
+                client.createTopic(topic);
+            }
             int maxBacklog = request.text("client").equals("kafka") ? MAX_BACKLOG_OF_SMALL_BATCHES : Integer.MAX_VALUE;
             return new Workloads(client, topic, maxBacklog, System::nanoTime);
         });
@@ -113,9 +165,17 @@ public final class LoadMain {
         String kind = request.text("client");
         String bootstrap = request.text("bootstrap");
         Path authority = request.text("authority").isEmpty() ? null : Path.of(request.text("authority"));
-        return clients.computeIfAbsent(List.of(bootstrap, kind), key -> switch (kind) {
+        return clients.computeIfAbsent(request.clientKey(), key -> switch (kind) {
             case "native" -> new NativeClient(bootstrap, authority);
             case "kafka" -> new KafkaClient(bootstrap, authority, Map.of());
+            case "kafka-immediate" -> new KafkaClient(bootstrap, authority, Map.of("linger.ms", 0));
+            case "kafka-flushed" ->
+                new KafkaClient(bootstrap, authority, Map.of("linger.ms", LINGER_UNTIL_FLUSH_MILLIS));
+            case "kafka-flushed-lz4" ->
+                new KafkaClient(
+                        bootstrap,
+                        authority,
+                        Map.of("linger.ms", LINGER_UNTIL_FLUSH_MILLIS, "compression.type", "lz4"));
             case "kafka-batches" -> new KafkaClient(bootstrap, authority, LARGE_BATCHES);
             default -> throw new IllegalArgumentException("Unknown client: " + kind);
         });

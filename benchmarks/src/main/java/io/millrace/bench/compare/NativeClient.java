@@ -43,9 +43,9 @@ final class NativeClient implements Client {
     }
 
     @Override
-    public void send(String topic, byte[] value, Consumer<@Nullable Throwable> done) {
+    public void send(String topic, byte @Nullable [] key, byte[] value, Consumer<@Nullable Throwable> done) {
         producer.send(
-                new ProducerRecord(topic, null, null, null, value, List.of()), (stored, error) -> done.accept(error));
+                new ProducerRecord(topic, null, null, key, value, List.of()), (stored, error) -> done.accept(error));
     }
 
     @Override
@@ -54,14 +54,18 @@ final class NativeClient implements Client {
     }
 
     @Override
-    public Reader read(Topic topic, boolean isFromStart) {
+    public Reader read(String topic, IntStream numbers, boolean isFromStart) {
         var consumer = client.newConsumer();
-        List<TopicPartition> partitions = IntStream.range(0, topic.partitions())
-                .mapToObj(number -> new TopicPartition(topic.name(), number))
-                .toList();
-        consumer.assign(partitions);
-        (isFromStart ? consumer.startOffsets(partitions) : consumer.endOffsets(partitions)).forEach(consumer::seek);
+        List<TopicPartition> partitions =
+                numbers.mapToObj(number -> new TopicPartition(topic, number)).toList();
+        var offsets = isFromStart ? consumer.startOffsets(partitions) : consumer.endOffsets(partitions);
         return new Reader() {
+            @Override
+            public void start() {
+                consumer.assign(partitions);
+                offsets.forEach(consumer::seek);
+            }
+
             @Override
             public void poll(Consumer<byte[]> sink) {
                 consumer.poll(Duration.ofMillis(100))

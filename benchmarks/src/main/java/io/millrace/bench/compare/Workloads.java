@@ -4,20 +4,25 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /** The workloads on one topic. Records have 1 KiB of random bytes. A workload fails if a record is not acknowledged. */
 final class Workloads implements AutoCloseable {
-    private static final int RECORD_BYTES = 1024;
+    static final int RECORD_BYTES = 1024;
+    static final Executor NEW_THREAD = task -> new Thread(task).start();
+
     private static final int RECORDS_PER_TRANSACTION = 100;
     private static final long NANOS_BETWEEN_PACED_RECORDS = 1_000_000;
     private static final long BACKLOG_WAIT_NANOS = 5_000_000;
@@ -33,6 +38,7 @@ final class Workloads implements AutoCloseable {
     private final byte[] value = new byte[RECORD_BYTES];
     private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     private final AtomicLong stored = new AtomicLong();
+    private final SplittableRandom random = new SplittableRandom(1);
     private Client.@Nullable Reader tail;
 
     /** At full speed, at most {@code maxBacklog} records are unacknowledged. */
@@ -41,7 +47,7 @@ final class Workloads implements AutoCloseable {
         this.topic = topic;
         this.maxBacklog = maxBacklog;
         this.nanos = nanos;
-        new SplittableRandom(1).nextBytes(value);
+        random.nextBytes(value);
     }
 
     /**
@@ -50,10 +56,48 @@ final class Workloads implements AutoCloseable {
      */
     Map<String, Double> produce(Duration time, int maxMegabytes) {
         long start = nanos.getAsLong();
-        long before = stored.get();
+        long sent = sendAtFullSpeed(time, recordsIn(maxMegabytes), stored, maxBacklog);
+        return figures(sent, Map.of("mb_per_s", megabytesPerSecond(sent, start)));
+    }
+
+    /** Runs {@link #produce} with several producers at once. */
+    static Map<String, Double> produceTogether(List<Workloads> producers, Duration time, int maxMegabytes) {
+        Workloads first = producers.get(0);
+        long start = first.nanos.getAsLong();
+        long share = recordsIn(maxMegabytes) / producers.size();
+        var running = producers.stream()
+                .map(each -> CompletableFuture.supplyAsync(
+                        () -> each.sendAtFullSpeed(time, share, each.stored, each.maxBacklog), NEW_THREAD))
+                .toList();
+        long sent = running.stream().mapToLong(CompletableFuture::join).sum();
+        return figures(sent, Map.of("mb_per_s", first.megabytesPerSecond(sent, start)));
+    }
+
+    /** Sends at full speed to a consumer. The producer waits if that lags, so that retention deletes no unread record. */
+    Map<String, Double> sustain(Duration time, int maxLagMegabytes) {
+        Client.Reader reader = tail();
+        AtomicLong consumed = new AtomicLong();
+        long start = nanos.getAsLong();
+        var sending = CompletableFuture.supplyAsync(
+                () -> sendAtFullSpeed(time, Long.MAX_VALUE, consumed, recordsIn(maxLagMegabytes)), NEW_THREAD);
+        while (!sending.isDone()) {
+            reader.poll(record -> consumed.incrementAndGet());
+        }
+        long sent = sending.join();
+        receive(reader, sent - consumed.get(), start, Duration.ZERO, stamp -> consumed.incrementAndGet());
+        if (consumed.get() != sent) {
+            throw new IllegalStateException("The consumer received " + consumed + " of " + sent + " records");
+        }
+        return figures(sent, Map.of("mb_per_s", megabytesPerSecond(sent, start)));
+    }
+
+    /** Stays at most {@code maxAhead} records ahead of {@code completed}, and returns the number that it has sent. */
+    private long sendAtFullSpeed(Duration time, long maxRecords, AtomicLong completed, long maxAhead) {
+        long start = nanos.getAsLong();
+        long before = completed.get();
         long sent = 0;
-        while (nanos.getAsLong() - start < time.toNanos() && sent < recordsIn(maxMegabytes)) {
-            if (before + sent - stored.get() < maxBacklog) {
+        while (nanos.getAsLong() - start < time.toNanos() && sent < maxRecords && failure.get() == null) {
+            if (before + sent - completed.get() < maxAhead) {
                 send(start, () -> {});
                 sent++;
             } else {
@@ -61,7 +105,7 @@ final class Workloads implements AutoCloseable {
             }
         }
         flush();
-        return figures(sent, Map.of("mb_per_s", megabytesPerSecond(sent, start)));
+        return sent;
     }
 
     /** Commits one transaction after the other. */
@@ -85,33 +129,20 @@ final class Workloads implements AutoCloseable {
         return recordsIn(minMegabytes);
     }
 
-    /** Fills the topic. Then reads it from its start, repeatedly if the time allows. */
-    Map<String, Double> replay(Duration time, int minMegabytes) {
-        fill(minMegabytes);
-        long start = nanos.getAsLong();
-        AtomicLong read = new AtomicLong();
-        while (nanos.getAsLong() - start < time.toNanos()) {
-            long end = read.get() + stored.get();
-            try (Client.Reader reader = client.read(topic, true)) {
-                while (read.get() < end && nanos.getAsLong() - start < time.toNanos()) {
-                    reader.poll(record -> read.incrementAndGet());
-                }
-            }
-        }
-        return Map.of("mb_per_s", megabytesPerSecond(read.get(), start));
-    }
-
-    /** Sends each record after the previous one was acknowledged and consumed. */
-    Map<String, Double> oneAtATime(Duration time) {
+    /** Sends each record after the previous one was acknowledged and consumed. Keys are random. */
+    Map<String, Double> oneAtATime(Duration time, boolean hasKeys) {
         Client.Reader reader = tail();
         Histogram acknowledged = new Histogram(3);
         Histogram consumed = new Histogram(3);
         long start = nanos.getAsLong();
         for (long sent = start; sent - start < time.toNanos(); sent = nanos.getAsLong()) {
-            send(sent, () -> {});
+            byte[] key = hasKeys
+                    ? ByteBuffer.allocate(Long.BYTES).putLong(random.nextLong()).array()
+                    : null;
+            send(key, sent, () -> {});
             flush();
             acknowledged.recordValue(nanos.getAsLong() - sent);
-            receive(reader, 1, Duration.ZERO, stamp -> consumed.recordValue(nanos.getAsLong() - stamp));
+            receive(reader, 1, start, Duration.ZERO, stamp -> consumed.recordValue(nanos.getAsLong() - stamp));
         }
         return figures(
                 consumed.getTotalCount(),
@@ -127,9 +158,10 @@ final class Workloads implements AutoCloseable {
         Histogram latency = new Histogram(3);
         Duration total = LEAD_IN.plus(time);
         long records = total.toNanos() / NANOS_BETWEEN_PACED_RECORDS;
-        long measuredFrom = nanos.getAsLong() + LEAD_IN.toNanos();
-        var sending = CompletableFuture.runAsync(() -> paced(total, due -> send(due, () -> {})));
-        receive(reader, records, total, due -> {
+        long start = nanos.getAsLong();
+        long measuredFrom = start + LEAD_IN.toNanos();
+        var sending = CompletableFuture.runAsync(() -> paced(total, due -> send(due, () -> {})), NEW_THREAD);
+        receive(reader, records, start, total, due -> {
             if (due - measuredFrom >= 0) {
                 latency.recordValue(nanos.getAsLong() - due);
             }
@@ -165,13 +197,14 @@ final class Workloads implements AutoCloseable {
     /** Returns the consumer of new records, which stays connected between turns. */
     private Client.Reader tail() {
         if (tail == null) {
-            tail = client.read(topic, false);
+            tail = client.read(topic.name(), IntStream.range(0, topic.partitions()), false);
+            tail.start();
         }
         return tail;
     }
 
-    /** Passes the time stamps of the next {@code records} to {@code sink}. */
-    private void receive(Client.Reader reader, long records, Duration sendingTime, LongConsumer sink) {
+    /** Passes the time stamps of the next {@code records} to {@code sink}. Skips those from before {@code since}. */
+    private void receive(Client.Reader reader, long records, long since, Duration sendingTime, LongConsumer sink) {
         long deadline = nanos.getAsLong() + sendingTime.toNanos() + MAX_DRAIN_NANOS;
         AtomicLong received = new AtomicLong();
         while (received.get() < records) {
@@ -179,16 +212,20 @@ final class Workloads implements AutoCloseable {
                 throw new IllegalStateException("The consumer did not receive all records", failure.get());
             }
             reader.poll(record -> {
-                sink.accept(ByteBuffer.wrap(record).getLong());
-                received.incrementAndGet();
+                long stamp = ByteBuffer.wrap(record).getLong();
+                if (stamp - since >= 0) {
+                    sink.accept(stamp);
+                    received.incrementAndGet();
+                }
             });
         }
     }
 
+    /** The intervals are random, as between the requests of independent users. */
     private void paced(Duration time, LongConsumer sender) {
-        long start = nanos.getAsLong();
+        long due = nanos.getAsLong();
         for (long number = 0; number < time.toNanos() / NANOS_BETWEEN_PACED_RECORDS; number++) {
-            long due = start + number * NANOS_BETWEEN_PACED_RECORDS;
+            due += Math.round(random.nextExponential() * NANOS_BETWEEN_PACED_RECORDS);
             for (long wait = due - nanos.getAsLong(); wait > 0; wait = due - nanos.getAsLong()) {
                 LockSupport.parkNanos(wait);
             }
@@ -197,8 +234,12 @@ final class Workloads implements AutoCloseable {
     }
 
     private void send(long stamp, Runnable onAck) {
+        send(null, stamp, onAck);
+    }
+
+    private void send(byte @Nullable [] key, long stamp, Runnable onAck) {
         ByteBuffer.wrap(value).putLong(stamp);
-        client.send(topic.name(), value, error -> {
+        client.send(topic.name(), key, value, error -> {
             if (error == null) {
                 stored.incrementAndGet();
                 onAck.run();
@@ -220,7 +261,7 @@ final class Workloads implements AutoCloseable {
         return records * RECORD_BYTES * 1e3 / (nanos.getAsLong() - start);
     }
 
-    private static long recordsIn(int megabytes) {
+    static long recordsIn(int megabytes) {
         return megabytes * 1_000_000L / RECORD_BYTES;
     }
 

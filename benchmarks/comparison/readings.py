@@ -1,0 +1,107 @@
+"""Writes the shared topics, and runs the workloads that read them."""
+
+import subprocess
+import time
+from dataclasses import replace
+from pathlib import Path
+
+from .clusters import Cluster
+from .disk import evict
+from .generator import Generator, WorkloadError
+from .memory import live_memory, memory_with_stalled_consumers
+from .usage import usage_of
+from .workloads import LARGE, READINGS, Figures, History, Turn
+
+MAX_CACHING_PASSES = 4
+CACHED_READ_SHARE = 0.02
+MAX_PASSES = 20  # Each pass has its own consumer, which needs half a second to close.
+
+
+class Readings:
+    def __init__(self, generator: Generator, flights: Path, filler_megabytes: int) -> None:
+        self.generator = generator
+        self.flights = flights
+        self.filler_megabytes = filler_megabytes
+        self.written: dict[tuple[Cluster, History], Figures] = {}
+
+    def write(self, cluster: Cluster, history: History) -> None:
+        shape = {"partitions": history.partitions, "megabytes": history.megabytes, "run": history.run_length, "flush": history.records_per_flush}
+        command = "write-random" if history.megabytes else "write-flights"
+        self.written[cluster, history] = self.generator.on_cluster(cluster, history.writer, command, topic=history.topic, file=self.flights, **shape)
+
+    def displace_tails(self, cluster: Cluster) -> None:
+        """Writes other records to each shard, because Millrace serves the newest ones from its own memory."""
+        if cluster.system == "millrace":
+            shards = len(cluster.metric("millrace_shard_partitions"))
+            self.write(cluster, replace(LARGE, topic=f"filler.{time.time_ns()}", partitions=6 * shards, megabytes=self.filler_megabytes * shards))
+
+    def cache(self, turn: Turn) -> None:
+        """Replays until that needs no disk, if the workload expects cached records."""
+        reading = READINGS[turn.workload]
+        if reading.is_cold or reading.action in ("latency", "memory"):
+            return
+        for _ in range(MAX_CACHING_PASSES):
+            before = usage_of(turn.cluster.pids())
+            megabytes = self._pass(turn, reading.history)["mb"]
+            if usage_of(turn.cluster.pids()).since(before).read_bytes <= CACHED_READ_SHARE * megabytes * 1e6:
+                return
+
+    def run(self, turn: Turn, seconds: float, round_number: int | None) -> Figures:
+        reading, history, millis = READINGS[turn.workload], turn.history(round_number), round(seconds * 1000)
+        source = self._source(turn, history)
+        match reading.action:
+            case "latency":
+                return self.generator.on_cluster(turn.cluster, turn.client, "keyed-one-at-a-time", topic=history.topic, partitions=history.partitions, exists=True, millis=millis)
+            case "tail":
+                return self.generator.on_cluster(turn.cluster, turn.client, "tail", topic=self.generator.own_topic("tail"), partitions=6, millis=millis, **source)
+            case "kcat":
+                return _kcat(turn.cluster, history, int(str(source["count"])))
+            case "memory":
+                return self._memory(turn, history)
+        deadline = time.monotonic() + seconds
+        passes = [self._pass(turn, history)]
+        while history == reading.history and time.monotonic() + passes[-1]["seconds"] / 2 < deadline and len(passes) < MAX_PASSES:
+            passes.append(self._pass(turn, history))
+        total = {name: sum(each[name] for each in passes) for name in passes[0]}
+        return total | {"mb_per_s": total["mb"] / total["seconds"]}
+
+    def _pass(self, turn: Turn, history: History) -> Figures:
+        if READINGS[turn.workload].is_cold:
+            evict(turn.cluster.data)
+        return self.generator.on_cluster(turn.cluster, turn.client, "replay", **self._source(turn, history))
+
+    def _source(self, turn: Turn, history: History) -> dict[str, object]:
+        written = self.written.get((turn.cluster, history))
+        if written is None:
+            raise WorkloadError(f"The topic {history.topic} was not written.")
+        if READINGS[turn.workload].is_one_partition:
+            return {"history": history.topic, "first": int(written["typical"]), "last": int(written["typical"]), "count": int(written["typical_count"])}
+        return {"history": history.topic, "first": 0, "last": history.partitions - 1, "count": int(written["count"])}
+
+    def _memory(self, turn: Turn, history: History) -> Figures:
+        figures: Figures = {}
+        megabytes = 0.0
+        for gigabytes in range(1, 11):
+            evict(turn.cluster.data)  # Each GB includes reads from the disk.
+            while megabytes < gigabytes * 1000:
+                megabytes += self._pass(turn, history)["mb"]
+            if gigabytes in (1, 10):
+                figures |= live_memory(turn.cluster, f"{gigabytes}_gb")
+        evict(turn.cluster.data)
+        return figures | memory_with_stalled_consumers(turn.cluster, history)
+
+
+def _kcat(cluster: Cluster, history: History, count: int) -> Figures:
+    """The time runs from the first output. The queue holds the whole topic, because librdkafka pauses for a second when it is full."""
+    source = ["-b", ",".join(cluster.addresses("kafka")), "-t", history.topic, "-o", "beginning", "-c", str(count)]
+    queue = ["-X", "queued.max.messages.kbytes=1000000", "-X", "queued.min.messages=1000000"]
+    with subprocess.Popen(["timeout", "120", "kcat", "-C", "-q", *source, *queue, "-f", "%S\n"], stdout=subprocess.PIPE, bufsize=0) as process:
+        assert process.stdout
+        chunks = []
+        while chunk := process.stdout.read(1 << 16):
+            chunks.append((time.monotonic(), chunk))
+    sizes = b"".join(chunk for _, chunk in chunks).split()
+    if len(sizes) != count:
+        raise WorkloadError(f"kcat received {len(sizes)} of {count} records.")
+    megabytes = sum(map(int, sizes)) / 1e6
+    return {"records": count, "mb": megabytes, "mb_per_s": megabytes / (chunks[-1][0] - chunks[0][0])}
