@@ -109,7 +109,8 @@ data-directory: /var/lib/millrace
 #storage.disk-reserve: 1GiB
 
 # Maximum total rate, in bytes per second, at which the broker rewrites fragmented or mostly obsolete segment
-# files to reclaim disk space.
+# files. With the default value, fragmented files are rewritten faster if they would otherwise fall behind the
+# writes.
 #storage.rewrite-rate: 32MiB
 
 # Maximum total rate, in bytes per second, at which the broker recalls records from the object store for the

@@ -4,6 +4,7 @@ import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.broker.config.ConfigLoader;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.core.Elections;
+import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -116,7 +117,8 @@ final class ClusterView implements Routes, ClusterHealth {
                 ClientThrottles.NONE,
                 false,
                 ForkJoinPool.commonPool(),
-                new ArrayDeque<>());
+                new ArrayDeque<>(),
+                ResponseBuffers.onHeap());
         return response.cast(api.handler().answer(request, call).get(30, TimeUnit.SECONDS));
     }
 

@@ -21,4 +21,9 @@ public record ReadBatches(
     public ReadBatches(ByteBuffer batches, long nextOffset, PartitionStatus status) {
         this(batches, nextOffset, status, 0, List.of());
     }
+
+    /** Returns the result of a read whose first batch has this size, which exceeds its limit. */
+    public static ReadBatches withheld(long offset, PartitionStatus status, int bytes) {
+        return new ReadBatches(ByteBuffer.allocate(0), offset, status, bytes, List.of());
+    }
 }

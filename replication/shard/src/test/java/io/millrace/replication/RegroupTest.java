@@ -105,8 +105,8 @@ class RegroupTest {
             long separateReads = reads.getAndSet(0) - start;
 
             List<PlannedRead> planned = Stream.of(all)
-                    .map(id -> Objects.requireNonNull(
-                            rig.shard.plan(id, 0, MIB, Isolation.STORED, ByteBuffer::allocateDirect)))
+                    .map(id -> (PlannedRead)
+                            rig.shard.plan(id, 0, MIB, Isolation.STORED, true, ByteBuffer::allocateDirect))
                     .toList();
             PlannedRead.load(planned);
 

@@ -66,7 +66,7 @@ final class SimulatedBroker {
         Routes routes = Routes.inCluster(id, number -> shard(number).leadership(), leaders, cluster::image, () -> true);
         this.partitions = new Partitions(cluster::image, this::shard, routes);
         RecordLoader loader =
-                new RecordLoader(admission, read -> newThread(2_000 * MICROS).execute(read));
+                new RecordLoader(admission, read -> newThread(2_000 * MICROS).execute(read), Runnable::run);
         Time time = Time.of(simulation::instant, simulation::nanos);
         this.dispatch = QueueDispatch.start(
                 partitions, new CoordinatorThread(newThread(300 * MICROS), time, simulation::nanos), shards, loader);

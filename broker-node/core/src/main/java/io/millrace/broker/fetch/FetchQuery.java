@@ -62,11 +62,16 @@ public record FetchQuery(List<Part> parts, int minBytes, int maxBytes, long wait
             return partition == other.partition && Objects.equals(topicId, other.topicId) && topic.equals(other.topic);
         }
 
-        /** Estimates the bytes after the offset from the mean record size. The result is 0 only if there are none. */
         long backlogBytes(PartitionStatus status, Isolation isolation) {
-            long perRecord = status.records() == 0 ? 1 : Math.max(1, status.bytes() / status.records());
-            return Math.max(0, isolation.end(status) - Math.max(-1, offset)) * perRecord;
+            return FetchQuery.backlogBytes(offset, status, isolation);
         }
+    }
+
+    /** Estimates the bytes after an offset from the mean record size. The result is 0 only if there are none. */
+    static long backlogBytes(long offset, PartitionStatus status, Isolation isolation) {
+        long perRecord =
+                status.records() == 0 ? 1 : Math.max(1, (status.bytes() + status.records() - 1) / status.records());
+        return Math.max(0, isolation.end(status) - Math.max(-1, offset)) * perRecord;
     }
 
     /** Allows the read only while the group's owner epoch is this one. */

@@ -27,6 +27,7 @@ public final class Fetches {
     volatile boolean isStopping;
     volatile boolean hasObjectStore;
 
+    private final ReadResources resources;
     private final FetchStats stats = new FetchStats();
 
     /** Receives a notification for each answer that was read. Must not block or throw. */
@@ -37,19 +38,14 @@ public final class Fetches {
         void read(long bytes, long nanos);
     }
 
-    /** Checks and reads that may block run on {@code executor}; {@code timers} only passes tasks on. */
     public Fetches(
-            Partitions partitions,
-            Groups groups,
-            LongSupplier nanos,
-            Executor executor,
-            ScheduledExecutorService timers,
-            ReadListener listener) {
+            Partitions partitions, Groups groups, LongSupplier nanos, ReadResources resources, ReadListener listener) {
         this.partitions = partitions;
         this.groups = groups;
         this.nanos = nanos;
-        this.executor = executor;
-        this.timers = timers;
+        this.resources = resources;
+        this.executor = resources.readers();
+        this.timers = resources.timers();
         this.listener = listener;
     }
 
@@ -75,6 +71,10 @@ public final class Fetches {
 
     /** @param timestampMillis timestamp of the record at the offset, if the search was by time; else -1 */
     public record FoundOffset(long offset, long timestampMillis, int leaderEpoch, PartitionStatus status) {}
+
+    public ReadResources resources() {
+        return resources;
+    }
 
     public FetchStats stats() {
         return stats;

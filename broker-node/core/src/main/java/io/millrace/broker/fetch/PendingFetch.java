@@ -272,9 +272,9 @@ public final class PendingFetch {
      * Reads the available records, as {@link QueryReader} describes. If the result has {@link FetchResult#neededBytes}, the
      * caller reads again or abandons the fetch.
      */
-    public <T> CompletableFuture<T> read(int allowedBytes, Function<FetchResult, T> respond) {
+    public <T> CompletableFuture<T> read(int allowedBytes, ResponseBuffers buffers, Function<FetchResult, T> respond) {
         FetchSession.Visit visit = session.visit();
-        return new QueryReader(fetches, checks, query.withParts(visit.parts()), allowedBytes, ended())
+        return new QueryReader(fetches, checks, query.withParts(visit.parts()), allowedBytes, buffers, ended())
                 .read(read -> respond.apply(read.neededBytes() > 0 ? read : finish(visit, read)));
     }
 

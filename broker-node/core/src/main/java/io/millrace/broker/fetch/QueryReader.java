@@ -1,5 +1,6 @@
 package io.millrace.broker.fetch;
 
+import io.millrace.broker.admission.Admission;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.error.Fault;
@@ -7,8 +8,10 @@ import io.millrace.error.FaultException;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.ReadBatches;
 import io.millrace.replication.extent.BlockPendingException;
-import io.millrace.replication.shard.Shard;
+import io.millrace.replication.read.PlannedRead;
+import io.millrace.replication.read.ReadPlan;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -18,113 +21,274 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the parts of a query until the response is full, which is when a batch does not fit. The remaining parts get only
- * their status, from memory. Thread safe; no method blocks.
- *
- * @param allowedBytes the memory for the records. The first batch may exceed the query's limits, but not this one
- * @param isAbandoned whether the answer is not needed any more; nothing is read then
+ * their status, from memory. The read moves to the thread of the next {@link Stage} at the first part that needs it.
  */
-record QueryReader(
-        Fetches fetches, PartChecks checks, FetchQuery query, int allowedBytes, BooleanSupplier isAbandoned) {
-
+final class QueryReader {
     /** Maximum number of parts of a query that an event loop checks and reads. */
     static final int MAX_LOOP_PARTS = 128;
 
     /** Maximum number of bytes that an event loop reads for a query. */
     static final int MAX_LOOP_BYTES = 64 << 10;
 
-    /**
-     * Reads on this thread if the records are few and in memory, else on a reader thread.
-     *
-     * @param respond runs on the thread of the read. That is a reader thread if the result has a fault or a gap
-     */
-    <T> CompletableFuture<T> read(Function<FetchResult, T> respond) {
-        FetchResult result = query.parts().size() <= MAX_LOOP_PARTS ? readParts(false) : null;
-        return result != null
-                ? CompletableFuture.completedFuture(result).thenApply(respond)
-                : CompletableFuture.supplyAsync(
-                        () -> respond.apply(Objects.requireNonNull(readParts(true))), fetches.executor);
+    /** Maximum number of parts that are read ahead for one response. */
+    private static final int MAX_AHEAD_PARTS = 1024;
+
+    private enum Stage {
+        /** The event loop, which must not block. */
+        LOOP,
+        /** A reader thread, which uses the index and the tail of the log. */
+        MEMORY,
+        /** A storage thread, which also reads files and blocks. */
+        STORAGE
     }
 
-    /** Returns null if it may not block, and memory does not have the whole answer. */
-    private @Nullable FetchResult readParts(boolean mayBlock) {
-        if (isAbandoned.getAsBoolean()) {
-            return new FetchResult(query.parts(), List.of(), 0, 0);
+    private final Fetches fetches;
+    private final ReadResources resources;
+    private final PartChecks checks;
+    private final FetchQuery query;
+    private final int allowedBytes;
+    private final int limit;
+    private final ResponseBuffers buffers;
+    private final BooleanSupplier isAbandoned;
+    private final FetchAnswer[] answers;
+
+    /** The index of the next part. */
+    private int next;
+
+    /** The parts from this index on are not read. */
+    private int served;
+
+    /** The room in the response that the reads have taken. Their batches may be smaller. */
+    private int bytes;
+
+    /** The part of {@link #bytes} that the previous response has announced. */
+    private int announcedBytes;
+
+    private int neededBytes;
+    private long busyNanos;
+
+    /**
+     * @param allowedBytes the memory for the records. The first batch may exceed the query's limits, but not this one
+     * @param isAbandoned whether the answer is not needed any more; nothing more is read then
+     */
+    QueryReader(
+            Fetches fetches,
+            PartChecks checks,
+            FetchQuery query,
+            int allowedBytes,
+            ResponseBuffers buffers,
+            BooleanSupplier isAbandoned) {
+        this.fetches = fetches;
+        this.resources = fetches.resources();
+        this.checks = checks;
+        this.query = query;
+        this.allowedBytes = allowedBytes;
+        this.limit = Math.min(query.maxBytes(), allowedBytes);
+        this.buffers = buffers;
+        this.isAbandoned = isAbandoned;
+        this.answers = new FetchAnswer[query.parts().size()];
+        this.served = answers.length;
+    }
+
+    /**
+     * Starts the read; called once. Does not block.
+     *
+     * @param respond runs on the last thread of the read, which is not this one if the result has a fault or a gap
+     */
+    <T> CompletableFuture<T> read(Function<FetchResult, T> respond) {
+        return answers.length <= MAX_LOOP_PARTS ? readHere(Stage.LOOP, respond) : moveTo(Stage.MEMORY, respond);
+    }
+
+    private <T> CompletableFuture<T> moveTo(Stage stage, Function<FetchResult, T> respond) {
+        return CompletableFuture.completedFuture(stage)
+                .thenComposeAsync(
+                        same -> readHere(same, respond),
+                        stage == Stage.MEMORY ? resources.readers() : resources.storage());
+    }
+
+    private <T> CompletableFuture<T> readHere(Stage stage, Function<FetchResult, T> respond) {
+        if (!isAbandoned.getAsBoolean() && !readParts(stage)) {
+            return moveTo(stage == Stage.LOOP ? Stage.MEMORY : Stage.STORAGE, respond);
         }
+        return CompletableFuture.completedFuture(result(stage)).thenApply(respond);
+    }
+
+    private FetchResult result(Stage stage) {
+        if (neededBytes > 0 || isAbandoned.getAsBoolean()) {
+            return new FetchResult(query.parts(), List.of(), neededBytes, 0);
+        }
+        FetchResult result = new FetchResult(query.parts(), List.of(answers), 0, served);
+        if (bytes > 0) {
+            fetches.listener.read(result.bytes(), busyNanos);
+        }
+        if (stage == Stage.STORAGE && bytes > Admission.SMALL_BYTES) {
+            resources.ahead().announce(checks.caller(), query.isolation(), nextReads(), announcedBytes >= bytes / 2);
+        }
+        return result;
+    }
+
+    /** Returns false if the next part needs a later stage. */
+    private boolean readParts(Stage stage) {
         long begun = fetches.nanos.getAsLong();
-        FetchAnswer[] answers = new FetchAnswer[query.parts().size()];
-        int limit = Math.min(query.maxBytes(), allowedBytes);
-        int bytes = 0;
-        int served = answers.length;
-        for (int i = 0; i < answers.length; i++) {
-            FetchQuery.Part part = query.parts().get(i);
-            PartitionStatus status = null;
+        try (JointRead joint = new JointRead(resources.buffers(), query.isolation(), stage == Stage.STORAGE)) {
+            while (next < answers.length && neededBytes == 0 && new PartRead(next).run(stage, joint)) {
+                next++;
+            }
+            joint.flush();
+        }
+        busyNanos += fetches.nanos.getAsLong() - begun;
+        return next == answers.length || neededBytes > 0;
+    }
+
+    /** The read of one part. */
+    private final class PartRead {
+        private final int index;
+        private final FetchQuery.Part part;
+        private @Nullable PartitionStatus status;
+
+        PartRead(int index) {
+            this.index = index;
+            this.part = query.parts().get(index);
+        }
+
+        /** Returns false if the part needs a later stage. */
+        boolean run(Stage stage, JointRead joint) {
+            boolean mayBlock = stage != Stage.LOOP;
             try {
                 Place place = checks.place(part);
-                status = i >= served
+                status = index >= served
                         ? checks.unreadStatus(part, place, mayBlock)
                         : mayBlock ? checks.checkedStatus(part, place) : checks.statusInMemory(part, place);
                 if (status == null) {
-                    return null;
+                    return false;
                 }
-                if (i >= served || part.offset() >= query.isolation().end(status)) {
-                    answers[i] = FetchAnswer.Records.none(i, status, part.offset());
-                    continue;
+                if (index >= served || part.offset() >= query.isolation().end(status)) {
+                    answers[index] = FetchAnswer.Records.none(index, status, part.offset());
+                    return true;
                 }
-                ReadBatches read = readPart(part, place, Math.min(limit - bytes, part.maxBytes()), bytes, mayBlock);
-                if (read == null) {
-                    return null;
-                }
-                if (bytes == 0 && read.withheldBytes() > 0) {
-                    return new FetchResult(query.parts(), List.of(), read.withheldBytes(), 0);
-                }
-                bytes += read.batches().remaining();
-                if (read.withheldBytes() > 0) {
-                    served = i;
-                } else if (bytes >= limit) {
-                    served = i + 1;
-                }
-                answers[i] = new FetchAnswer.Records(
-                        i, read.status(), trimmed(read.batches()), read.nextOffset(), read.aborted());
+                int room = Math.min(limit - bytes, part.maxBytes());
+                return switch (stage) {
+                    case LOOP -> readInMemory(place, room);
+                    case MEMORY -> readJointly(place, room, joint);
+                    case STORAGE -> readStored(place, room, joint);
+                };
             } catch (FaultException e) {
-                if (!mayBlock) {
-                    return null;
-                }
-                BlockPendingException block = BlockPendingException.of(e);
-                answers[i] = block == null || block.isOutage() || status == null
-                        ? new FetchAnswer.Failed(i, named(e.fault(), part), status)
-                        : FetchAnswer.Records.none(i, status, part.offset());
+                fail(e);
+                return mayBlock;
             }
         }
-        if (bytes > 0) {
-            fetches.listener.read(bytes, fetches.nanos.getAsLong() - begun);
+
+        private boolean readInMemory(Place place, int room) {
+            ReadBatches read = place.shard()
+                    .readInMemory(place.id(), part.offset(), room, MAX_LOOP_BYTES - bytes, query.isolation());
+            if (read == null || read.withheldBytes() > 0) {
+                return false;
+            }
+            take(read.batches().remaining());
+            answer(read);
+            return true;
         }
-        return new FetchResult(query.parts(), List.of(answers), 0, served);
+
+        private boolean readStored(Place place, int room, JointRead joint) {
+            int before = bytes;
+            boolean isAnnounced = resources.ahead().isAnnounced(place, part.offset(), query.isolation());
+            JointRead.Result prepared = resources.ahead().take(place, part.offset(), room, query.isolation());
+            if (prepared == null) {
+                readJointly(place, room, joint);
+            } else {
+                take(prepared.read().batches().remaining());
+                answer(prepared);
+            }
+            announcedBytes += isAnnounced ? bytes - before : 0;
+            return true;
+        }
+
+        private boolean readJointly(Place place, int room, JointRead joint) {
+            ReadPlan plan = joint.add(place, part.offset(), room, this::answer, size -> readAgain(place, size));
+            if (plan instanceof PlannedRead planned) {
+                take(planned.bytes());
+            } else if (plan instanceof ReadPlan.TooLarge first) {
+                complete(place, ReadBatches.withheld(part.offset(), Objects.requireNonNull(status), first.bytes()));
+            } else if (plan instanceof ReadPlan.Alone) {
+                complete(place, place.shard().readWithin(place.id(), part.offset(), room, query.isolation()));
+            }
+            return !(plan instanceof ReadPlan.NotInMemory);
+        }
+
+        /** A withheld batch ends the response, unless it is the first one. */
+        private void complete(Place place, ReadBatches within) {
+            ReadBatches read = within;
+            if (read.withheldBytes() > 0 && bytes > 0) {
+                served = index;
+            } else if (read.withheldBytes() > allowedBytes) {
+                neededBytes = read.withheldBytes();
+            } else if (read.withheldBytes() > 0) {
+                read = place.shard().read(place.id(), part.offset(), read.withheldBytes(), query.isolation());
+            }
+            take(read.batches().remaining());
+            answer(read);
+        }
+
+        /** Repeats a read that has failed, which repairs or reports the damage. */
+        private void readAgain(Place place, int room) {
+            try {
+                answer(place.shard().readWithin(place.id(), part.offset(), room, query.isolation()));
+            } catch (FaultException e) {
+                fail(e);
+            }
+        }
+
+        private void take(int room) {
+            bytes += room;
+            if (bytes >= limit) {
+                served = index + 1;
+            }
+        }
+
+        private void answer(JointRead.Result pooled) {
+            answer(pooled.read(), buffers.keep(pooled.lease(), pooled.read().batches()));
+        }
+
+        private void answer(ReadBatches read) {
+            answer(read, ResponseBuffers.trimmed(read.batches()));
+        }
+
+        private void answer(ReadBatches read, ByteBuffer batches) {
+            // A read ahead is older than the checks, and any other read is newer.
+            PartitionStatus newest =
+                    status == null || read.status().logEnd() > status.logEnd() ? read.status() : status;
+            answers[index] = new FetchAnswer.Records(index, newest, batches, read.nextOffset(), read.aborted());
+        }
+
+        private void fail(FaultException failure) {
+            BlockPendingException block = BlockPendingException.of(failure);
+            answers[index] = block == null || block.isOutage() || status == null
+                    ? new FetchAnswer.Failed(index, named(failure.fault(), part), status)
+                    : FetchAnswer.Records.none(index, status, part.offset());
+        }
     }
 
-    /**
-     * Returns null if it may not block, and memory does not have the records.
-     *
-     * @param usedBytes the size of the records that the response has already
-     */
-    private @Nullable ReadBatches readPart(
-            FetchQuery.Part part, Place place, int room, int usedBytes, boolean mayBlock) {
-        Shard shard = place.shard();
-        if (!mayBlock) {
-            ReadBatches read =
-                    shard.readInMemory(place.id(), part.offset(), room, MAX_LOOP_BYTES - usedBytes, query.isolation());
-            return read == null || read.withheldBytes() > 0 ? null : read;
+    /** Predicts the reads of the client's next fetch, which begins with the parts that had no turn in this one. */
+    private List<ReadAhead.Next> nextReads() {
+        List<ReadAhead.Next> reads = new ArrayList<>();
+        int room = limit;
+        for (int turn = 0; turn < answers.length && room > 0 && reads.size() < MAX_AHEAD_PARTS; turn++) {
+            if (answers[(served + turn) % answers.length] instanceof FetchAnswer.Records records) {
+                FetchQuery.Part part = query.parts().get(records.part());
+                int maxBytes = Math.min(room, part.maxBytes());
+                long backlog = FetchQuery.backlogBytes(records.nextOffset(), records.status(), query.isolation());
+                int expected = (int) Math.min(maxBytes, backlog);
+                try {
+                    if (expected > 0) {
+                        reads.add(new ReadAhead.Next(checks.place(part), records.nextOffset(), maxBytes, expected));
+                        room -= expected;
+                    }
+                } catch (FaultException e) {
+                    // The next fetch reports the fault.
+                }
+            }
         }
-        ReadBatches read = shard.readWithin(place.id(), part.offset(), room, query.isolation());
-        return usedBytes == 0 && read.withheldBytes() > 0 && read.withheldBytes() <= allowedBytes
-                ? shard.read(place.id(), part.offset(), read.withheldBytes(), query.isolation())
-                : read;
-    }
-
-    /** Copies batches that fill less than half of their buffer, because only their own size is charged. */
-    private static ByteBuffer trimmed(ByteBuffer batches) {
-        return batches.remaining() >= batches.capacity() / 2
-                ? batches
-                : ByteBuffer.allocate(batches.remaining()).put(batches).flip();
+        return reads;
     }
 
     /** Replaces the partition id in a shard's fault by the partition's name. */

@@ -1,6 +1,7 @@
 package io.millrace.broker.forward;
 
 import io.grpc.Metadata;
+import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.v1.FetchResponse;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +42,7 @@ public interface Reading {
      *
      * @param allowedBytes the memory for batches, at least {@link #remoteBytes}. The read may fail with {@link TooLargeException}
      */
-    CompletableFuture<@Nullable FetchResponse> read(int allowedBytes);
+    CompletableFuture<@Nullable FetchResponse> read(int allowedBytes, ResponseBuffers buffers);
 
     /** Returns the size of the answers that other brokers have ready, once the reading is readable. */
     int remoteBytes();

@@ -2,6 +2,7 @@ package io.millrace.broker.forward;
 
 import com.google.common.primitives.Ints;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
@@ -108,7 +109,7 @@ final class SplitReading implements Reading {
     }
 
     @Override
-    public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
+    public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes, ResponseBuffers buffers) {
         int localBytes = Math.max(1, allowedBytes - remoteBytes());
         List<Integer> chosen;
         List<Reading> all;
@@ -125,7 +126,7 @@ final class SplitReading implements Reading {
         }
         List<CompletableFuture<@Nullable FetchResponse>> answers = chosen.stream()
                 .map(all::get)
-                .map(share -> share.read(share.remoteBytes() + localBytes))
+                .map(share -> share.read(share.remoteBytes() + localBytes, buffers))
                 .toList();
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenApply(nothing -> answer(chosen, answers, isLast));

@@ -10,12 +10,19 @@ import java.util.function.LongSupplier;
  * may stop it.
  */
 public final class RatePace implements Pace {
-    private final long bytesPerSecond;
+    /** A shorter wait is added to the next one, because a thread cannot sleep that briefly. */
+    private static final long MIN_WAIT_NANOS = 1_000_000;
+
+    private final LongSupplier bytesPerSecond;
     private final LongSupplier nanos;
     private final CountDownLatch stopped = new CountDownLatch(1);
     private long freeAt; // when the next bytes may be taken
 
     public RatePace(long bytesPerSecond, LongSupplier nanos) {
+        this(() -> bytesPerSecond, nanos);
+    }
+
+    RatePace(LongSupplier bytesPerSecond, LongSupplier nanos) {
         this.bytesPerSecond = bytesPerSecond;
         this.nanos = nanos;
         this.freeAt = nanos.getAsLong();
@@ -26,14 +33,14 @@ public final class RatePace implements Pace {
         long now = nanos.getAsLong();
         long wait = freeAt - now;
         try {
-            if (stopped.await(Math.max(0, wait), TimeUnit.NANOSECONDS)) {
+            if (stopped.await(wait < MIN_WAIT_NANOS ? 0 : wait, TimeUnit.NANOSECONDS)) {
                 return false;
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
         }
-        freeAt = Math.max(freeAt, now) + (long) (bytes * 1e9 / bytesPerSecond);
+        freeAt = Math.max(freeAt, now) + (long) (bytes * 1e9 / bytesPerSecond.getAsLong());
         return true;
     }
 

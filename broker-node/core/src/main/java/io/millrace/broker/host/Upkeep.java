@@ -66,7 +66,7 @@ public final class Upkeep implements AutoCloseable {
     private final Settings settings;
     private final BooleanSupplier isCurrent;
     private final Predicate<PartitionId> isMoving;
-    private final RatePace pace;
+    private final RewritePace pace;
     private final RatePace sweepPace;
     private final RatePace deletePace;
     private final TaskScheduler scheduler;
@@ -78,9 +78,10 @@ public final class Upkeep implements AutoCloseable {
      *
      * @param reserveBytes free space that rewriting leaves
      * @param rewriteRate bytes per second
+     * @param regroupsAtWriteRate whether regrouping may exceed that rate
      * @param producerExpiry time without a batch after which a producer is removed
      */
-    public record Settings(long reserveBytes, long rewriteRate, Duration producerExpiry) {
+    public record Settings(long reserveBytes, long rewriteRate, boolean regroupsAtWriteRate, Duration producerExpiry) {
         /** Bytes per second that are deleted of checkpoints that no broker copies any more. */
         static final long DELETE_RATE = 1L << 30;
     }
@@ -104,7 +105,7 @@ public final class Upkeep implements AutoCloseable {
         this.isCurrent = isCurrent;
         this.isMoving = isMoving;
         this.nanos = nanos;
-        this.pace = new RatePace(settings.rewriteRate(), nanos);
+        this.pace = new RewritePace(settings.rewriteRate(), settings.regroupsAtWriteRate(), nanos);
         this.sweepPace = new RatePace(settings.rewriteRate(), nanos);
         this.deletePace = new RatePace(Settings.DELETE_RATE, nanos);
         this.scheduler = scheduler;
@@ -179,9 +180,11 @@ public final class Upkeep implements AutoCloseable {
     }
 
     private void rewrite(ShardTask rewrites) {
-        while (!tasks.isStopped() && rewrites.step(shards.shards())) {
-            // There may be more files to rewrite.
-        }
+        do {
+            pace.appended(shards.shards().stream()
+                    .mapToLong(shard -> shard.files().appendedBytes())
+                    .sum());
+        } while (!tasks.isStopped() && rewrites.step(shards.shards()));
     }
 
     private void expireProducers(ShardTask producers) {

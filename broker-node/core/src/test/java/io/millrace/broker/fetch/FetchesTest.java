@@ -34,7 +34,13 @@ final class FetchesTest {
                 partitions,
                 new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime),
                 new Random(1));
-        return new Fetches(partitions, groups, System::nanoTime, handedOver::add, timers, Fetches.ReadListener.NONE);
+        return new Fetches(
+                partitions,
+                groups,
+                System::nanoTime,
+                ReadResources.of(
+                        handedOver::add, handedOver::add, timers, new Admission(1 << 20, 1, Duration.ofMinutes(1)), 0),
+                Fetches.ReadListener.NONE);
     }
 
     private static PendingFetch open(Fetches fetches) {
@@ -80,6 +86,7 @@ final class FetchesTest {
         session.start(readable::incrementAndGet);
         assertThat(readable).hasValue(0);
         assertThat(fetches.waiting()).isZero();
-        assertThat(session.read(Integer.MAX_VALUE, FetchResult::answers)).isCompletedWithValue(List.of());
+        assertThat(session.read(Integer.MAX_VALUE, ResponseBuffers.onHeap(), FetchResult::answers))
+                .isCompletedWithValue(List.of());
     }
 }

@@ -48,6 +48,7 @@ import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.storage.log.LogConfig;
 import io.millrace.storage.log.ShardLogs;
 import io.millrace.time.Time;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -64,13 +65,16 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -89,6 +93,8 @@ final class PendingFetchTest {
     private final ScheduledExecutorService timers = Executors.newSingleThreadScheduledExecutor();
     private final Queue<Runnable> loop = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> readers = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> storage = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean isOnDisk = new AtomicBoolean();
     private final MemoryPartitionIndex index = new MemoryPartitionIndex();
     private final AtomicLong indexViews = new AtomicLong();
     private final AtomicLong shardLookups = new AtomicLong();
@@ -135,8 +141,12 @@ final class PendingFetchTest {
                 partitions,
                 new Groups(partitions, commands, new Random(1)),
                 System::nanoTime,
-                readers::add,
-                timers,
+                ReadResources.of(
+                        readers::add,
+                        task -> (isOnDisk.get() ? storage : readers).add(task),
+                        timers,
+                        admission,
+                        1 << 20),
                 Fetches.ReadListener.NONE);
         client = new ClientFetches(fetches, admission, loop::add);
     }
@@ -175,6 +185,73 @@ final class PendingFetchTest {
         append(0, 10);
         append(0, QueryReader.MAX_LOOP_BYTES);
         assertThat(nextOffset(onReader(fetch(1, null)))).isEqualTo(2);
+    }
+
+    @Test
+    void aReadFromMemoryDoesNotWaitForAReadFromDisk() {
+        append(0, VALUE_BYTES);
+        isOnDisk.set(true);
+        CompletableFuture<FetchResult> fromDisk = fetch(0, null);
+        run(readers);
+        isOnDisk.set(false);
+        append(0, VALUE_BYTES);
+
+        assertThat(nextOffset(onReader(fetch(1, null)))).isEqualTo(2);
+        assertThat(fromDisk).isNotDone();
+        run(storage);
+        assertThat(nextOffset(fromDisk)).isEqualTo(1);
+    }
+
+    @Test
+    void aReplayIsReadAheadFromItsSecondResponse() {
+        CountDownLatch expiry = backlogOnDisk();
+        replay(0);
+        assertThat(admission.usedBytes(Lane.READ)).as("a single read").isZero();
+        replay(1);
+        assertThat(admission.usedBytes(Lane.READ)).isGreaterThan(VALUE_BYTES);
+
+        ByteBuffer third = replay(2);
+
+        assertThat(third)
+                .isEqualTo(shard.read(new PartitionId(TOPIC, 0), 2, MAX_BYTES).batches());
+        assertThat(fetches.resources().ahead().servedBytes()).isEqualTo(third.remaining());
+        assertThat(fetches.resources().buffers().usedBytes()).isPositive();
+        expiry.countDown();
+        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> admission.usedBytes(Lane.READ) == 0);
+        assertThat(fetches.resources().buffers().usedBytes()).isZero();
+    }
+
+    @Test
+    void aReadAheadIsDiscardedWhenBatchesOfItsPartitionAreRemoved() {
+        backlogOnDisk();
+        replay(0);
+        replay(1);
+
+        join(shard.execute(new ShardCommand.TrimPartition(new PartitionId(TOPIC, 0), 1), deadline()));
+
+        assertThat(replay(2).remaining()).isGreaterThan(VALUE_BYTES);
+        assertThat(fetches.resources().ahead().servedBytes()).isZero();
+    }
+
+    /** Returns a latch that keeps reads ahead from expiring. */
+    @CanIgnoreReturnValue
+    private CountDownLatch backlogOnDisk() {
+        for (int i = 0; i < 5; i++) {
+            append(0, VALUE_BYTES);
+        }
+        isOnDisk.set(true);
+        CountDownLatch expiry = new CountDownLatch(1);
+        var unused = timers.submit(() -> expiry.await(1, TimeUnit.HOURS));
+        return expiry;
+    }
+
+    @CanIgnoreReturnValue
+    private ByteBuffer replay(long offset) {
+        CompletableFuture<FetchResult> result = fetch(offset, null);
+        run(readers);
+        run(storage);
+        assertThat(nextOffset(result)).isEqualTo(offset + 1);
+        return ((FetchAnswer.Records) join(result).answers().get(0)).batches();
     }
 
     @Test
@@ -340,7 +417,8 @@ final class PendingFetchTest {
                 .toList();
         PendingFetch session = client.alone(Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED));
 
-        List<FetchAnswer> answers = join(onReader(session.read(Integer.MAX_VALUE, result -> result)))
+        List<FetchAnswer> answers = join(onReader(
+                        session.read(Integer.MAX_VALUE, ResponseBuffers.onHeap(), result -> result)))
                 .answers();
 
         assertThat(answers).hasSize(PARTITIONS).allMatch(FetchAnswer.Records.class::isInstance);
@@ -534,7 +612,7 @@ final class PendingFetchTest {
     private static CompletableFuture<FetchResult> started(PendingFetch fetch) {
         CompletableFuture<PendingFetch> readable = new CompletableFuture<>();
         fetch.start(() -> readable.complete(fetch));
-        return readable.thenCompose(same -> same.read(MAX_BYTES, result -> result));
+        return readable.thenCompose(same -> same.read(MAX_BYTES, ResponseBuffers.onHeap(), result -> result));
     }
 
     @CanIgnoreReturnValue
@@ -618,9 +696,15 @@ final class PendingFetchTest {
                 ShardLog.class, log, "read", arguments -> bytesRead.addAndGet(((ByteBuffer) arguments[2]).remaining()));
     }
 
-    private static <T> T observed(Class<T> type, T target, String name, Consumer<Object[]> onCall) {
+    private <T> T observed(Class<T> type, T target, String name, Consumer<Object[]> onCall) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("lend") && isOnDisk.get()) {
+                        return null;
+                    }
+                    if (method.isDefault() && type == ShardLog.class) {
+                        return InvocationHandler.invokeDefault(proxy, method, arguments);
+                    }
                     if (method.getName().equals(name)) {
                         onCall.accept(arguments);
                     }

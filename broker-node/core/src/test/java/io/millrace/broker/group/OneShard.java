@@ -1,8 +1,10 @@
 package io.millrace.broker.group;
 
+import io.millrace.broker.admission.Admission;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.fetch.Fetches;
+import io.millrace.broker.fetch.ReadResources;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.BrokerTransitions;
@@ -32,6 +34,7 @@ import io.millrace.storage.log.LogConfig;
 import io.millrace.storage.log.ShardLogs;
 import io.millrace.time.Time;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -81,7 +84,12 @@ final class OneShard implements AutoCloseable {
         groups = GroupCore.of(
                 partitions,
                 known,
-                new Fetches(partitions, known, System::nanoTime, thread, thread, Fetches.ReadListener.NONE),
+                new Fetches(
+                        partitions,
+                        known,
+                        System::nanoTime,
+                        ReadResources.of(thread, thread, thread, new Admission(1 << 20, 1, Duration.ofMinutes(1)), 0),
+                        Fetches.ReadListener.NONE),
                 commands,
                 null,
                 new CoordinatorThread(thread, time, System::nanoTime),

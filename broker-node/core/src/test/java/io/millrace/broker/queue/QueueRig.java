@@ -150,7 +150,7 @@ final class QueueRig implements AutoCloseable {
                 known,
                 new CoordinatorThread(thread, Time.system(), this::nanos),
                 shards,
-                new RecordLoader(admission, this::read));
+                new RecordLoader(admission, this::read, Runnable::run));
     }
 
     /**

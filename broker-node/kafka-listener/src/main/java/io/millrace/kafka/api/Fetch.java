@@ -237,7 +237,9 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
         Executor executor = granted.isDone() ? Runnable::run : core.reads();
         return granted.whenComplete((grant, failure) -> call.held().add(grant))
                 .thenComposeAsync(
-                        grant -> fetch.read((int) grant.bytes(), result -> attempt(grant, result, respond)), executor)
+                        grant -> fetch.read(
+                                (int) grant.bytes(), call.buffers(), result -> attempt(grant, result, respond)),
+                        executor)
                 .thenCompose(attempt -> {
                     if (attempt.response() != null) {
                         return CompletableFuture.completedFuture(attempt.response());

@@ -23,6 +23,7 @@ import io.millrace.kafka.metrics.KafkaTraffic;
 import io.millrace.kafka.security.ConnectionLogin;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
@@ -115,7 +116,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 services.admission(),
                 this::onLoop,
                 services.workers(),
-                (version, clientId, held) -> {
+                (version, clientId, held, buffers) -> {
                     client.setName(clientId);
                     client.actsAs(login.caller());
                     return new Call(
@@ -131,7 +132,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
                             quota.throttles(),
                             quota.isRefused(),
                             channel.eventLoop(),
-                            held);
+                            held,
+                            buffers);
                 },
                 this::disconnect);
     }
@@ -372,7 +374,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         ResponseChunks chunks = new ResponseChunks(response);
         services.traffic().sent(chunks.length());
         var written = channel.writeAndFlush(chunks);
-        written.addListener(done -> exchange.release());
+        // After a failure, the close discards chunks that still refer to the response's buffers.
+        written.addListener(ChannelFutureListener.CLOSE_ON_FAILURE).addListener(done -> exchange.release());
         if (login.hasFailed()) {
             services.traffic().failedLogin();
             written.addListener(done -> refuse("authentication failed"));

@@ -3,6 +3,7 @@ package io.millrace.kafka.wire;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
+import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.call.Call;
 import java.nio.ByteBuffer;
@@ -46,6 +47,7 @@ final class Exchange {
     /** The memory of the parsed request and of the response. */
     private final Queue<Grant> held = new ConcurrentLinkedQueue<>();
 
+    private final ResponseBuffers buffers = new ResponseBuffers();
     private final CompletableFuture<Void> started = new CompletableFuture<>();
     private final CompletableFuture<List<ByteBuffer>> response = new CompletableFuture<>();
     private volatile @Nullable ByteBuffer body;
@@ -61,7 +63,7 @@ final class Exchange {
 
     @FunctionalInterface
     interface Calls {
-        Call of(short version, String clientId, Queue<Grant> held);
+        Call of(short version, String clientId, Queue<Grant> held, ResponseBuffers buffers);
     }
 
     @FunctionalInterface
@@ -164,7 +166,7 @@ final class Exchange {
     }
 
     private Call call(RequestParser.Parsed parsed) {
-        return context.calls().of(version, parsed.clientId(), held);
+        return context.calls().of(version, parsed.clientId(), held, buffers);
     }
 
     /** @param forResponse the memory that a repeated request has for its response */
@@ -243,6 +245,7 @@ final class Exchange {
     }
 
     void release() {
+        buffers.close();
         frameGrant.close();
         held.forEach(Grant::close);
     }

@@ -77,6 +77,11 @@ public record Machine(int cores, long memoryBytes, long heapBytes, long directLi
         return (int) within(1, directBytes() / 8 / arenaBytes, listenerThreads());
     }
 
+    /** Returns the maximum direct memory for the records of responses. */
+    public long responseBufferBytes() {
+        return directBytes() / 8;
+    }
+
     /** Returns the native memory of all indexes together. */
     public long indexBytes() {
         long wanted = within(64 * MIB, heapBytes / 4, cacheBytesByCores());

@@ -148,12 +148,14 @@ public final class Settings {
             1024 * GIB,
             "1GiB",
             "Minimum free disk space. Below it, writes are rejected with STORAGE_FULL.");
+    public static final long DEFAULT_REWRITE_RATE = 32 * MIB;
     public static final Setting<Long> REWRITE_RATE = Setting.bytes(
             "storage.rewrite-rate",
             64 * KIB,
             16 * GIB,
-            "32MiB",
-            "Maximum total rate, in bytes per second, at which the broker rewrites fragmented or mostly obsolete segment files to reclaim disk space.");
+            DEFAULT_REWRITE_RATE / MIB + "MiB",
+            "Maximum total rate, in bytes per second, at which the broker rewrites fragmented or mostly obsolete segment files."
+                    + " With the default value, fragmented files are rewritten faster if they would otherwise fall behind the writes.");
     public static final Setting<Long> RECALL_RATE = Setting.bytes(
             "storage.recall-rate",
             64 * KIB,

@@ -105,6 +105,7 @@ public final class BrokerMetrics {
                 () -> space.isFull() ? 1 : 0);
         metrics.gauge("millrace.fetch.waiting", "Fetch requests waiting for new records", core.fetches()::waiting);
         core.fetches().stats().publish(metrics);
+        core.fetches().resources().publish(metrics);
         metrics.shardGauge(
                 "millrace.shard.leading",
                 "1 if this broker is the leader of the shard and is ready",

@@ -9,6 +9,7 @@ import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
+import io.millrace.broker.fetch.ReadResources;
 import io.millrace.broker.group.GroupCore;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.ShardTimes;
@@ -108,6 +109,7 @@ public record CoreParts(
 
         ExecutorService calls = parts.pool("calls", CALL_THREADS);
         ExecutorService readers = parts.pool("reads", config.machine().readerThreads());
+        ExecutorService storage = parts.pool("storage-reads", config.machine().readerThreads());
         ScheduledExecutorService timers = parts.timers("timers");
         PeriodicTasks tasks = host.newTasks("core tasks");
         followClocks(host, role, tasks);
@@ -126,7 +128,10 @@ public record CoreParts(
         ShardCommands toShards =
                 new ShardCommands(partitions, host.config().limits().groups(), role.leaders(), nanos);
         LocalShards localShards = localShards(host.changes(), shards);
-        RecordLoader loader = new RecordLoader(admission, environment.time().awaited(readers));
+        RecordLoader loader = new RecordLoader(
+                admission,
+                environment.time().awaited(readers),
+                environment.time().awaited(storage));
         QueueDispatch dispatch = QueueDispatch.start(
                 partitions, new CoordinatorThread(queueThread, environment.time(), nanos), localShards, loader);
         PartitionReconciler reconciler = new PartitionReconciler(
@@ -164,7 +169,9 @@ public record CoreParts(
         PlainRecords plain = new PlainRecords(partitions, topics, appends, environment.time(), nanos);
         QueueAdmin queues = new QueueAdmin(shared, partitions, toShards, environment.random(), nanos);
         Groups groups = new Groups(partitions, toShards, environment.random());
-        Fetches fetches = new Fetches(partitions, groups, nanos, readers, timers, BrokerMetrics.reads(metrics));
+        ReadResources reads = ReadResources.of(
+                readers, storage, timers, admission, config.machine().responseBufferBytes());
+        Fetches fetches = new Fetches(partitions, groups, nanos, reads, BrokerMetrics.reads(metrics));
         ShareQueues shareQueues = new ShareQueues(queues, dispatch);
         shareQueues.register();
         GroupCore grouped = GroupCore.of(

@@ -2,6 +2,7 @@ package io.millrace.broker.start;
 
 import io.millrace.broker.clean.Compactions;
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.config.Settings;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.Upkeep;
 import io.millrace.broker.lifecycle.StartedParts;
@@ -32,6 +33,7 @@ public final class StorageMaintenance {
         Upkeep.Settings upkeep = new Upkeep.Settings(
                 storage.diskReserveBytes() / 2,
                 storage.rewriteRate(),
+                storage.rewriteRate() == Settings.DEFAULT_REWRITE_RATE,
                 host.config().limits().producerExpiry());
         parts.add(
                 "upkeep",

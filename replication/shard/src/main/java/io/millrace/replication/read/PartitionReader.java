@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,17 +104,30 @@ public final class PartitionReader {
     /**
      * Finds the extents of a read within {@code maxBytes}, and takes one buffer for them.
      *
-     * @return null if only {@link #read} can answer: there is no batch, or the first is too large, offloaded or damaged
+     * @param usesStorage whether the read may begin in a file or a block
      */
-    public @Nullable PlannedRead plan(
-            PartitionId id, long offset, int maxBytes, Isolation isolation, IntFunction<ByteBuffer> buffers) {
+    public ReadPlan plan(
+            PartitionId id,
+            long offset,
+            int maxBytes,
+            Isolation isolation,
+            boolean usesStorage,
+            IntFunction<ByteBuffer> buffers) {
         ReadRequest request = new ReadRequest(offset, maxBytes, false, isolation);
         Partition partition = readableInMemory(id, request);
-        if (partition != null && offset >= request.end(partition)) {
-            return null;
-        }
         SelectedExtents selected = partition == null ? null : selectNewest(partition, request, anywhere);
-        return (selected != null ? selected : withPartition(id, snapshot -> snapshot.select(request))).plan(buffers);
+        if (selected == null) {
+            selected = withPartition(id, snapshot -> snapshot.select(request, row -> usesStorage || isInMemory(row)));
+        }
+        return usesStorage
+                        || selected.rows().isEmpty()
+                        || isInMemory(selected.rows().get(0))
+                ? selected.plan(buffers)
+                : new ReadPlan.NotInMemory();
+    }
+
+    private boolean isInMemory(ExtentRow row) {
+        return !row.isOffloaded() && source.isInMemory(row.extent());
     }
 
     /** Returns whether a read at an offset begins in a file or a block, and not in the tail. May read the index. */
@@ -124,11 +138,11 @@ public final class PartitionReader {
         }
         List<ExtentRow> run = newest.from(partition, offset);
         if (run != null) {
-            return !source.isInMemory(run.get(0).extent());
+            return !isInMemory(run.get(0));
         }
         try (PartitionIndex.View view = index.view()) {
             ExtentRow row = ExtentRows.locate(view, partition.handle(), offset);
-            return row != null && (row.isOffloaded() || !source.isInMemory(row.extent()));
+            return row != null && !isInMemory(row);
         }
     }
 
@@ -269,13 +283,18 @@ public final class PartitionReader {
             return new Snapshot(rows, starts.offered(partition, rows), resource);
         }
 
-        SelectedExtents select(ReadRequest request) {
+        /** @param isUseful tests the first extent. If that fails, no others are selected */
+        SelectedExtents select(ReadRequest request, Predicate<ExtentRow> isUseful) {
             if (!request.isWithin(partition)) {
                 throw outOfRange(request.offset()).asException();
             }
             Selection selection = new Selection(request.end(partition), request.maxBytes());
             if (request.offset() < request.end(partition)) {
-                ExtentRows.scan(rows, partition.handle(), request.offset(), selection::add);
+                ExtentRows.scan(
+                        rows,
+                        partition.handle(),
+                        request.offset(),
+                        row -> selection.add(row) && (selection.extents.size() > 1 || isUseful.test(row)));
             }
             List<ExtentRow> found = selection.extents;
             AbortedRanges aborted = request.mayMeetAborted(partition) && !found.isEmpty()
@@ -289,7 +308,7 @@ public final class PartitionReader {
         }
 
         ReadBatches read(ReadRequest request) {
-            SelectedExtents selected = select(request);
+            SelectedExtents selected = select(request, row -> true);
             if (request.offset() >= request.end(partition)) {
                 return request.nothing(partition);
             }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * {@linkplain #load loaded} together, because small extents of different partitions are neighbours in the files. Not
  * thread safe.
  */
-public final class PlannedRead {
+public final class PlannedRead implements ReadPlan {
     /**
      * Minimum free space for reading a part of an extent. With less space, a partial read rarely contains a batch, so
      * an extent is read only if it fits as a whole.

@@ -16,7 +16,6 @@ import io.millrace.storage.index.ExtentRow;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.IntFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The extents that a read of a partition has found, with all else that it needs of the index.
@@ -51,12 +50,7 @@ record SelectedExtents(
             Place from = start(first);
             int longer = sizeIfLonger(first, from);
             return longer > 0 && !request.takesLong()
-                    ? new ReadBatches(
-                            ByteBuffer.allocate(0),
-                            request.offset(),
-                            PartitionTable.status(partition),
-                            longer,
-                            List.of())
+                    ? ReadBatches.withheld(request.offset(), PartitionTable.status(partition), longer)
                     : read(first, from, longer);
         } catch (DamageException e) {
             if (e.damage().to() > request.offset()) {
@@ -75,20 +69,19 @@ record SelectedExtents(
         return read.verify();
     }
 
-    /** See {@link PartitionReader#plan}. */
-    @Nullable
-    PlannedRead plan(IntFunction<ByteBuffer> buffers) {
+    ReadPlan plan(IntFunction<ByteBuffer> buffers) {
         if (rows.isEmpty() || rows.get(0).isOffloaded()) {
-            return null;
+            return new ReadPlan.Alone();
         }
         ExtentReader first = firstReader();
         try {
             Place from = start(first);
-            return sizeIfLonger(first, from) > 0
-                    ? null
+            int longer = sizeIfLonger(first, from);
+            return longer > 0
+                    ? new ReadPlan.TooLarge(longer)
                     : new PlannedRead(this, first, from, request.maxBytes(), buffers);
         } catch (DamageException | StorageException e) {
-            return null;
+            return new ReadPlan.Alone();
         }
     }
 

@@ -29,8 +29,8 @@ import io.millrace.replication.read.GroupReads;
 import io.millrace.replication.read.LogStarts;
 import io.millrace.replication.read.MirrorReads;
 import io.millrace.replication.read.PartitionReader;
-import io.millrace.replication.read.PlannedRead;
 import io.millrace.replication.read.QueueReads;
+import io.millrace.replication.read.ReadPlan;
 import io.millrace.replication.read.TransactionReads;
 import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
@@ -495,10 +495,14 @@ public final class Shard implements AutoCloseable {
     }
 
     /** Begins a read as {@link #readWithin}; see {@link PartitionReader#plan}. */
-    public @Nullable PlannedRead plan(
-            PartitionId partition, long offset, int maxBytes, Isolation isolation, IntFunction<ByteBuffer> buffers) {
-        return reading(() -> Optional.ofNullable(reader.plan(partition, offset, maxBytes, isolation, buffers)))
-                .orElse(null);
+    public ReadPlan plan(
+            PartitionId partition,
+            long offset,
+            int maxBytes,
+            Isolation isolation,
+            boolean usesStorage,
+            IntFunction<ByteBuffer> buffers) {
+        return reading(() -> reader.plan(partition, offset, maxBytes, isolation, usesStorage, buffers));
     }
 
     /** See {@link PartitionReader#needsStorage}. */

@@ -98,6 +98,11 @@ public final class ShardFiles {
         replicatedLog = driven;
     }
 
+    /** Returns the bytes of the batches that were appended since the replica was opened. */
+    public long appendedBytes() {
+        return machine.appendedBytes();
+    }
+
     /** Returns the rewriter, for its metrics. */
     Rewriter rewriter() {
         return rewriter;

@@ -1,6 +1,7 @@
 package io.millrace.broker.queue.source;
 
 import io.millrace.broker.admission.Grant;
+import io.millrace.broker.metadata.routing.Partitions.Place;
 
 /** Counts what one read allocates, and enlarges its grant before. Used by the reading thread. */
 public final class ReadMemory {
@@ -8,6 +9,7 @@ public final class ReadMemory {
     private static final long STEP_BYTES = 128 << 10;
 
     private final Grant grant;
+    private final boolean usesStorage;
     private long granted;
     private long used;
 
@@ -23,9 +25,26 @@ public final class ReadMemory {
         }
     }
 
-    ReadMemory(Grant grant) {
+    /** Ends a read that {@link RecordLoader} must repeat on a storage thread. */
+    static final class NotInMemoryException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        private NotInMemoryException() {
+            super(null, null, false, false);
+        }
+    }
+
+    ReadMemory(Grant grant, boolean usesStorage) {
         this.grant = grant;
+        this.usesStorage = usesStorage;
         this.granted = grant.bytes();
+    }
+
+    /** Throws {@link NotInMemoryException} if this thread may not read the batches at an offset. */
+    void checkReadable(Place place, long offset) {
+        if (!usesStorage && place.shard().needsStorage(place.id(), offset)) {
+            throw new NotInMemoryException();
+        }
     }
 
     /** Adds bytes that the read can do without. False: they are not available now. */

@@ -22,8 +22,9 @@ import java.util.function.Predicate;
  * one, and begins again. It waits for an offloaded block in the same way, without a grant or a thread. Queues take turns. Thread safe.
  *
  * @param readers runs the reads, which block
+ * @param storage repeats a read that needs a file or a block, so that reads from memory never queue behind it
  */
-public record RecordLoader(Admission admission, Executor readers) {
+public record RecordLoader(Admission admission, Executor readers, Executor storage) {
     /** The maximum that a repeated read gets beyond its need, for the records that it decodes from its batch. */
     private static final long MAX_HEADROOM_BYTES = 16 << 20;
 
@@ -62,7 +63,7 @@ public record RecordLoader(Admission admission, Executor readers) {
     private <T> CompletableFuture<Loaded<T>> start(
             String resource, Function<ReadMemory, T> read, Predicate<BlockPendingException> waits) {
         Load<T> load = new Load<>(Caller.anonymous(resource), read, waits, new CompletableFuture<>());
-        admit(load, Admission.SMALL_BYTES);
+        admit(load, Admission.SMALL_BYTES, false);
         return load.result();
     }
 
@@ -77,31 +78,36 @@ public record RecordLoader(Admission admission, Executor readers) {
         }
     }
 
-    private <T> void admit(Load<T> load, long bytes) {
-        var unused = admission.admit(load.caller(), Lane.QUEUE_READ, bytes, Runnable::run, grant -> {
-            try {
-                readers.execute(() -> run(load, grant));
-            } catch (RejectedExecutionException e) {
-                grant.close();
-                load.result().completeExceptionally(e);
-            }
-        });
+    private <T> void admit(Load<T> load, long bytes, boolean usesStorage) {
+        var unused = admission.admit(
+                load.caller(), Lane.QUEUE_READ, bytes, Runnable::run, grant -> submit(load, grant, usesStorage));
     }
 
-    private <T> void run(Load<T> load, Grant grant) {
-        ReadMemory memory = new ReadMemory(grant);
+    private <T> void submit(Load<T> load, Grant grant, boolean usesStorage) {
+        try {
+            (usesStorage ? storage : readers).execute(() -> run(load, grant, usesStorage));
+        } catch (RejectedExecutionException e) {
+            grant.close();
+            load.result().completeExceptionally(e);
+        }
+    }
+
+    private <T> void run(Load<T> load, Grant grant, boolean usesStorage) {
+        ReadMemory memory = new ReadMemory(grant, usesStorage);
         try {
             T value = load.read().apply(memory);
             grant.settle(memory.used());
             load.result().complete(new Loaded<>(value, grant));
         } catch (ReadMemory.ShortageException e) {
             grant.close();
-            admit(load, e.neededBytes + Math.min(e.neededBytes, MAX_HEADROOM_BYTES));
+            admit(load, e.neededBytes + Math.min(e.neededBytes, MAX_HEADROOM_BYTES), usesStorage);
+        } catch (ReadMemory.NotInMemoryException e) {
+            submit(load, grant, true);
         } catch (RuntimeException e) {
             grant.close();
             BlockPendingException pending = BlockPendingException.of(e);
             if (pending != null && load.waits().test(pending)) {
-                var unused = pending.retry().thenRun(() -> admit(load, Admission.SMALL_BYTES));
+                var unused = pending.retry().thenRun(() -> admit(load, Admission.SMALL_BYTES, true));
             } else {
                 load.result().completeExceptionally(e);
             }

@@ -97,6 +97,7 @@ final class RecordReading {
 
     /** Reads batches, and charges their buffer. Null: there is no memory for them. */
     private @Nullable ReadBatches batches() {
+        memory.checkReadable(place, next);
         int room = memory.tryAdd(READ_BYTES) ? READ_BYTES : SMALL_READ_BYTES;
         if (room == SMALL_READ_BYTES && !take(room)) {
             return null;

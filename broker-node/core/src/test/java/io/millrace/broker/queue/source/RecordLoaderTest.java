@@ -16,7 +16,7 @@ final class RecordLoaderTest {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     private final Admission admission = new Admission(8 << 20, 8 << 20, Duration.ofSeconds(30));
-    private final RecordLoader loader = new RecordLoader(admission, Runnable::run);
+    private final RecordLoader loader = new RecordLoader(admission, Runnable::run, Runnable::run);
     private final CompletableFuture<Boolean> block = new CompletableFuture<>();
 
     @Test

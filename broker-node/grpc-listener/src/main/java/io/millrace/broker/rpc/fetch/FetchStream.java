@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.buffer.ConnectionBuffers;
+import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.rpc.call.CallReset;
 import io.millrace.broker.rpc.call.ClientStream;
@@ -69,6 +70,7 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
         private final long requestId;
         private final boolean isOfSession;
         private final BudgetedRead reading;
+        private final ResponseBuffers buffers;
 
         /** The memory of the request itself. */
         private final ConnectionBuffers.Hold kept;
@@ -77,12 +79,14 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
             this.requestId = requestId;
             this.isOfSession = isOfSession;
             this.reading = reading;
+            this.buffers = reading.usePooledBuffers();
             this.kept = kept;
         }
 
         private void abandon() {
             reading.abandon();
             kept.close();
+            buffers.close();
         }
     }
 
@@ -245,7 +249,9 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
     private @Nullable Grant send(Prepared answer) {
         pending.remove(answer.of);
         answer.of.kept.close();
-        responses.onNext(answer.response);
+        try (answer.of.buffers) {
+            responses.onNext(answer.response); // copies the records into the buffers of the transport
+        }
         boolean isTaken = responses.isReady();
         if (!isTaken) {
             untaken = answer.grant;

@@ -5,6 +5,7 @@ import io.millrace.broker.fetch.ClientFetches;
 import io.millrace.broker.fetch.FetchAnswer;
 import io.millrace.broker.fetch.FetchQuery;
 import io.millrace.broker.fetch.PendingFetch;
+import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.Origin;
 import io.millrace.broker.forward.Reading;
@@ -156,8 +157,8 @@ record Readings(
         }
 
         @Override
-        public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
-            return fetch.read(allowedBytes, read -> {
+        public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes, ResponseBuffers buffers) {
+            return fetch.read(allowedBytes, buffers, read -> {
                 if (read.neededBytes() > 0) {
                     fetch.abandon();
                     throw new TooLargeException(read.neededBytes());

@@ -2,6 +2,7 @@ package io.millrace.kafka.api.call;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Grant;
+import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.broker.produce.AppendOrder;
 import io.millrace.kafka.security.ConnectionLogin;
 import java.util.Queue;
@@ -18,6 +19,7 @@ import java.util.concurrent.Executor;
  * @param isOverQuota whether a Produce request has waited too long for its quota, and has to be refused
  * @param loop the thread of this connection; its tasks must be short and must not block
  * @param held the memory that the response occupies; released when the response was sent
+ * @param buffers the pooled buffers with its records; released likewise
  */
 public record Call(
         short version,
@@ -32,7 +34,8 @@ public record Call(
         ClientThrottles throttles,
         boolean isOverQuota,
         Executor loop,
-        Queue<Grant> held) {
+        Queue<Grant> held,
+        ResponseBuffers buffers) {
     public Caller caller() {
         return login.caller();
     }

@@ -1,0 +1,80 @@
+package io.millrace.broker.fetch;
+
+import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.replication.Isolation;
+import io.millrace.replication.ReadBatches;
+import io.millrace.replication.read.PlannedRead;
+import io.millrace.replication.read.ReadPlan;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+
+/** Reads several partitions together, into pooled buffers. Closing it discards what was not flushed. Not thread safe. */
+final class JointRead implements AutoCloseable {
+    /** Bounds the heap for the rows of the extents, to about 8 MB and those of one more partition. */
+    private static final int MAX_EXTENTS = 50_000;
+
+    /** Verified batches, and the lease of their buffer, which the receiver must close. */
+    record Result(ReadBatches read, BufferPool.Lease lease) {}
+
+    private record Pending(PlannedRead plan, BufferPool.Lease lease, Consumer<Result> onRead, IntConsumer onFailure) {}
+
+    private final BufferPool pool;
+    private final Isolation isolation;
+    private final boolean usesStorage;
+    private final Queue<Pending> pending = new ArrayDeque<>();
+    private int extents;
+
+    JointRead(BufferPool pool, Isolation isolation, boolean usesStorage) {
+        this.usesStorage = usesStorage;
+        this.pool = pool;
+        this.isolation = isolation;
+    }
+
+    /**
+     * Plans the read of a partition. If the result is a {@link PlannedRead}, one of the callbacks runs in this call, a
+     * later one, or {@link #flush}.
+     *
+     * @param onFailure receives the size of the buffer. Only a read of the partition alone shows what has failed
+     */
+    ReadPlan add(Place place, long offset, int maxBytes, Consumer<Result> onRead, IntConsumer onFailure) {
+        BufferPool.Lease[] lease = new BufferPool.Lease[1];
+        ReadPlan plan = place.shard().plan(place.id(), offset, maxBytes, isolation, usesStorage, bytes -> {
+            lease[0] = pool.take(bytes);
+            return lease[0].buffer();
+        });
+        if (plan instanceof PlannedRead read) {
+            pending.add(new Pending(read, lease[0], onRead, onFailure));
+            extents += read.extents();
+        }
+        if (extents >= MAX_EXTENTS) {
+            flush();
+        }
+        return plan;
+    }
+
+    void flush() {
+        if (pending.isEmpty()) {
+            return;
+        }
+        extents = 0;
+        PlannedRead.load(pending.stream().map(Pending::plan).toList());
+        while (!pending.isEmpty()) {
+            ReadBatches read = pending.element().plan().finish();
+            Pending done = pending.remove();
+            if (read != null) {
+                done.onRead().accept(new Result(read, done.lease()));
+            } else {
+                done.lease().close();
+                done.onFailure().accept(done.plan().bytes());
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        pending.forEach(each -> each.lease().close());
+        pending.clear();
+    }
+}

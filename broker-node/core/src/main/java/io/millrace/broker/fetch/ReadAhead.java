@@ -1,0 +1,228 @@
+package io.millrace.broker.fetch;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.Grant;
+import io.millrace.broker.admission.Lane;
+import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.error.FaultException;
+import io.millrace.replication.Isolation;
+import io.millrace.replication.read.PlannedRead;
+import io.millrace.replication.read.ReadPlan;
+import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.PartitionId;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the next response of a replay while the client still receives the current one. Thread safe.
+ *
+ * <p>A response from disk announces the reads that should follow it. They are executed only if the response was itself
+ * announced, so a single read, a slow consumer and an unpredictable one cause no extra I/O. They use only spare memory,
+ * for at most {@link #KEEP}. The fetch that takes a result has made all its checks, and the result is discarded if
+ * batches of the partition were removed in the meantime. So an erased record never returns.
+ */
+public final class ReadAhead {
+    static final Duration KEEP = Duration.ofSeconds(2);
+
+    /** Maximum number of announced reads in the broker, of about 200 bytes each. */
+    private static final int MAX_READS = 16_384;
+
+    /** @param expectedBytes the estimated size of the result, at most {@code maxBytes} */
+    record Next(Place place, long offset, int maxBytes, int expectedBytes) {}
+
+    private record Key(PartitionId partition, long offset, Isolation isolation) {}
+
+    private record Prepared(JointRead.Result result, Shard.Revision revision) {}
+
+    private final Admission admission;
+    private final BufferPool pool;
+    private final Executor storage;
+    private final ScheduledExecutorService timers;
+    private final ConcurrentMap<Key, Task> announced = new ConcurrentHashMap<>();
+    private final LongAdder servedBytes = new LongAdder();
+
+    ReadAhead(Admission admission, BufferPool pool, Executor storage, ScheduledExecutorService timers) {
+        this.admission = admission;
+        this.pool = pool;
+        this.storage = storage;
+        this.timers = timers;
+    }
+
+    /** Returns the bytes that fetches have received from reads ahead. */
+    public long servedBytes() {
+        return servedBytes.sum();
+    }
+
+    /** @param executes whether to begin the reads, on one thread for each shard */
+    void announce(Caller caller, Isolation isolation, List<Next> reads, boolean executes) {
+        if (announced.size() + reads.size() > MAX_READS) {
+            return;
+        }
+        Map<Shard, List<Next>> byShard = reads.stream()
+                .filter(next -> !isAnnounced(next.place(), next.offset(), isolation))
+                .collect(Collectors.groupingBy(next -> next.place().shard()));
+        for (List<Next> together : byShard.values()) {
+            int bytes = together.stream().mapToInt(Next::expectedBytes).sum();
+            new Task(isolation, together, executes ? admission.trySpare(caller, Lane.READ, bytes) : null).start();
+        }
+    }
+
+    boolean isAnnounced(Place place, long offset, Isolation isolation) {
+        return announced.containsKey(new Key(place.id(), offset, isolation));
+    }
+
+    /** Returns the result of a read ahead if it is current and fits. Blocks while it is being read. */
+    JointRead.@Nullable Result take(Place place, long offset, int maxBytes, Isolation isolation) {
+        Key key = new Key(place.id(), offset, isolation);
+        Task task = announced.remove(key);
+        Prepared prepared = task == null ? null : task.take(key);
+        if (prepared == null) {
+            return null;
+        }
+        int bytes = prepared.result().read().batches().remaining();
+        if (bytes > maxBytes || !isCurrent(place, prepared.revision())) {
+            prepared.result().lease().close();
+            return null;
+        }
+        servedBytes.add(bytes);
+        return prepared.result();
+    }
+
+    private static boolean isCurrent(Place place, Shard.Revision revision) {
+        try {
+            return place.shard().revision(place.id()).equals(revision);
+        } catch (FaultException e) {
+            return false;
+        }
+    }
+
+    /** The announced reads of one response in one shard. Without a grant, they are not executed. */
+    private final class Task {
+        private final Isolation isolation;
+        private final List<Next> reads;
+        private final @Nullable Grant grant;
+        private final AtomicBoolean isClaimed = new AtomicBoolean();
+        private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+        @GuardedBy("this")
+        private final Map<Key, Prepared> results = new HashMap<>();
+
+        @GuardedBy("this")
+        private long heldBytes;
+
+        Task(Isolation isolation, List<Next> reads, @Nullable Grant grant) {
+            this.isolation = isolation;
+            this.reads = reads;
+            this.grant = grant;
+        }
+
+        private Key key(Next next) {
+            return new Key(next.place().id(), next.offset(), isolation);
+        }
+
+        void start() {
+            reads.forEach(next -> announced.put(key(next), this));
+            try {
+                var unused = timers.schedule(this::expire, KEEP.toNanos(), TimeUnit.NANOSECONDS);
+                if (grant != null) {
+                    storage.execute(this::run);
+                }
+            } catch (RejectedExecutionException e) {
+                expire();
+            }
+        }
+
+        private void run() {
+            if (!isClaimed.compareAndSet(false, true)) {
+                return;
+            }
+            try (JointRead joint = new JointRead(pool, isolation, true)) {
+                int room = grant == null ? 0 : (int) grant.bytes();
+                for (int i = 0; i < reads.size() && room > 0; i++) {
+                    Next next = reads.get(i);
+                    Shard.Revision before =
+                            next.place().shard().revision(next.place().id());
+                    Consumer<JointRead.Result> onRead = result -> put(key(next), new Prepared(result, before));
+                    ReadPlan plan =
+                            joint.add(next.place(), next.offset(), Math.min(room, next.maxBytes()), onRead, size -> {});
+                    room -= plan instanceof PlannedRead read ? read.bytes() : 0;
+                }
+                joint.flush();
+            } catch (FaultException e) {
+                // The next fetch meets the fault itself.
+            } finally {
+                ended.complete(null);
+                shrinkGrant();
+            }
+        }
+
+        private synchronized void put(Key key, Prepared prepared) {
+            if (results.putIfAbsent(key, prepared) == null) {
+                heldBytes += prepared.result().lease().buffer().capacity();
+            } else {
+                prepared.result().lease().close(); // the query has named the partition twice
+            }
+        }
+
+        @Nullable
+        Prepared take(Key key) {
+            // A task that is still queued runs here, so a thread never waits for the queue of its own pool.
+            run();
+            ended.join();
+            Prepared prepared = remove(key);
+            shrinkGrant();
+            return prepared;
+        }
+
+        private synchronized @Nullable Prepared remove(Key key) {
+            Prepared prepared = results.remove(key);
+            heldBytes -=
+                    prepared == null ? 0 : prepared.result().lease().buffer().capacity();
+            return prepared;
+        }
+
+        private synchronized long heldBytes() {
+            return heldBytes;
+        }
+
+        private void shrinkGrant() {
+            long bytes = heldBytes();
+            if (grant != null && bytes == 0) {
+                grant.close();
+            } else if (grant != null) {
+                // A small grant would take the memory that is reserved for small responses.
+                grant.tryResize(Math.max(bytes, Admission.SMALL_BYTES + 1));
+            }
+        }
+
+        private void expire() {
+            reads.forEach(next -> announced.remove(key(next), this));
+            if (isClaimed.compareAndSet(false, true)) {
+                ended.complete(null);
+            }
+            var unused = ended.thenRun(this::discard).thenRun(this::shrinkGrant);
+        }
+
+        private synchronized void discard() {
+            results.values().forEach(prepared -> prepared.result().lease().close());
+            results.clear();
+            heldBytes = 0;
+        }
+    }
+}
