@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * <p>An extent that is damaged or unreadable is not moved, and its file is kept. A copy would get a valid checksum and
  * hide the damage. The other extents of the file are moved. The rewriter retries such a file after the next start.
  *
- * <p>Memory: the rows of {@link #MAX_EXTENTS} extents, the largest extent, and buffers of 5 MiB. One thread at a time
+ * <p>Memory: the rows of {@link #MAX_EXTENTS} extents, the largest extent, and buffers of 9 MiB. One thread at a time
  * calls {@link #rewrite}; any thread may read the metrics.
  */
 public final class Rewriter {

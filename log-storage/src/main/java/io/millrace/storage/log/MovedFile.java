@@ -21,8 +21,8 @@ import java.nio.file.Path;
 final class MovedFile implements MovedExtents {
     private static final int BUFFER_BYTES = 1 << 20;
 
-    /** Maximum payload of a frame with several extents. */
-    private static final int RUN_BYTES = 256 << 10;
+    /** Maximum payload of a frame with several extents. A read can skip their index rows only within a frame. */
+    private static final int RUN_BYTES = 4 << 20;
 
     private final Path directory;
     private final FileOps fileOps;
@@ -33,7 +33,7 @@ final class MovedFile implements MovedExtents {
     private final ByteBuffer buffer = FileOps.alignedBuffer(BUFFER_BYTES);
 
     // Extents that will share a frame.
-    private final ByteBuffer run = ByteBuffer.allocate(RUN_BYTES);
+    private ByteBuffer run = ByteBuffer.allocate(RUN_BYTES / 16);
     private int runPartition;
     private long runOffset;
 
@@ -71,6 +71,9 @@ final class MovedFile implements MovedExtents {
     @Override
     public Extent copy(int partition, long baseOffset, ByteBuffer bytes) {
         int length = bytes.remaining();
+        if (length > run.remaining() && run.capacity() < RUN_BYTES) {
+            run = ByteBuffer.allocate(RUN_BYTES).put(run.flip());
+        }
         if (run.position() > 0 && (partition != runPartition || length > run.remaining())) {
             endRun();
         }

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.record.LogRecord;
 import io.millrace.replication.read.PlannedRead;
+import io.millrace.replication.read.ReadPlan;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.clean.Pace;
 import io.millrace.storage.file.DiskFiles;
 import io.millrace.storage.file.FileOps;
@@ -40,6 +42,7 @@ class RegroupTest {
 
     private static final int MIB = 1 << 20;
     private static final int READ = 100;
+    private static final ReadPlan.Options FROM_DISK = new ReadPlan.Options(Isolation.STORED, true, MIB);
 
     private final AtomicLong reads = new AtomicLong();
 
@@ -105,8 +108,7 @@ class RegroupTest {
             long separateReads = reads.getAndSet(0) - start;
 
             List<PlannedRead> planned = Stream.of(all)
-                    .map(id -> (PlannedRead)
-                            rig.shard.plan(id, 0, MIB, Isolation.STORED, true, ByteBuffer::allocateDirect))
+                    .map(id -> (PlannedRead) rig.shard.plan(id, 0, MIB, FROM_DISK, ByteBuffer::allocateDirect))
                     .toList();
             PlannedRead.load(planned);
 
@@ -115,6 +117,42 @@ class RegroupTest {
                     .isEqualTo(alone);
             assertThat(reads.get()).isPositive().isLessThan(separateReads / 10);
         }
+    }
+
+    @Test
+    void rowsOfARegroupedRunAreSkippedOnlyWhileItsFileHasNoDeadBytes(@TempDir Path directory) {
+        PartitionId read = new PartitionId(ShardRig.TOPIC, 0);
+        PartitionId other = new PartitionId(ShardRig.TOPIC, 1);
+        try (ShardRig rig = new ShardRig(directory, 2 * MIB, DiskFiles.buffered()).withPartitions(read, other)) {
+            for (int round = 0; round < 600; round++) {
+                Stream.of(read, other)
+                        .map(id -> rig.append(id, TestBatches.ofBytes(100)))
+                        .toList()
+                        .forEach(ShardRig::get);
+            }
+            var share = new ReadPlan.Options(Isolation.STORED, true, 10_000);
+            assertThat(((PlannedRead) rig.shard.plan(read, 0, MIB, share, ByteBuffer::allocate)).bytes())
+                    .isBetween(10_000, 10_500);
+            rig.shard.files().checkpoint();
+            assertThat(rig.shard.files().rewrite(0, Pace.UNBOUNDED)).isTrue();
+
+            assertThat(plannedExtents(rig, read, 0, MIB)).isLessThan(450);
+            for (int offset = 0; offset < 600; offset += 37) {
+                assertThat(plannedExtents(rig, read, offset, 1000 + 100 * offset))
+                        .isPositive();
+            }
+
+            ShardRig.get(rig.shard.execute(new ShardCommand.TrimPartition(other, 1), Long.MAX_VALUE / 2));
+            assertThat(plannedExtents(rig, read, 0, MIB)).isEqualTo(600);
+        }
+    }
+
+    /** Also checks that the planned read returns the same as a read of each row. */
+    private static int plannedExtents(ShardRig rig, PartitionId id, long offset, int maxBytes) {
+        PlannedRead planned = (PlannedRead) rig.shard.plan(id, offset, maxBytes, FROM_DISK, ByteBuffer::allocate);
+        PlannedRead.load(List.of(planned));
+        assertThat(planned.finish()).isEqualTo(rig.shard.read(id, offset, maxBytes));
+        return planned.extents();
     }
 
     private record Figures(long bytes, long reads, long nanos) {

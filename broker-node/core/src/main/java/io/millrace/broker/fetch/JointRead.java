@@ -1,7 +1,6 @@
 package io.millrace.broker.fetch;
 
 import io.millrace.broker.metadata.routing.Partitions.Place;
-import io.millrace.replication.Isolation;
 import io.millrace.replication.ReadBatches;
 import io.millrace.replication.read.PlannedRead;
 import io.millrace.replication.read.ReadPlan;
@@ -21,15 +20,13 @@ final class JointRead implements AutoCloseable {
     private record Pending(PlannedRead plan, BufferPool.Lease lease, Consumer<Result> onRead, IntConsumer onFailure) {}
 
     private final BufferPool pool;
-    private final Isolation isolation;
-    private final boolean usesStorage;
+    private final ReadPlan.Options options;
     private final Queue<Pending> pending = new ArrayDeque<>();
     private int extents;
 
-    JointRead(BufferPool pool, Isolation isolation, boolean usesStorage) {
-        this.usesStorage = usesStorage;
+    JointRead(BufferPool pool, ReadPlan.Options options) {
         this.pool = pool;
-        this.isolation = isolation;
+        this.options = options;
     }
 
     /**
@@ -40,7 +37,7 @@ final class JointRead implements AutoCloseable {
      */
     ReadPlan add(Place place, long offset, int maxBytes, Consumer<Result> onRead, IntConsumer onFailure) {
         BufferPool.Lease[] lease = new BufferPool.Lease[1];
-        ReadPlan plan = place.shard().plan(place.id(), offset, maxBytes, isolation, usesStorage, bytes -> {
+        ReadPlan plan = place.shard().plan(place.id(), offset, maxBytes, options, bytes -> {
             lease[0] = pool.take(bytes);
             return lease[0].buffer();
         });

@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.PartitionStatus;
@@ -69,6 +70,15 @@ record PartChecks(Fetches fetches, Caller caller, Isolation isolation) {
                     ErrorCode.NOT_LEADER,
                     place.resource(),
                     "The leader epoch is " + epoch + ", not " + expected + ". Refresh the metadata.");
+        }
+    }
+
+    /** Estimates the bytes after the offset of a part; 0 if it has a fault, which its read returns. Does not block. */
+    long backlogBytes(FetchQuery.Part part) {
+        try {
+            return part.backlogBytes(storedStatus(place(part)), isolation);
+        } catch (FaultException e) {
+            return 0;
         }
     }
 

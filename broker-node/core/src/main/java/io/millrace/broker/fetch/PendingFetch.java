@@ -260,12 +260,7 @@ public final class PendingFetch {
     }
 
     private long availableBytes(FetchQuery.Part part) {
-        try {
-            return Math.min(
-                    part.backlogBytes(PartChecks.storedStatus(checks.place(part)), query.isolation()), part.maxBytes());
-        } catch (FaultException e) {
-            return 0; // the read returns the fault
-        }
+        return Math.min(checks.backlogBytes(part), part.maxBytes());
     }
 
     /**

@@ -33,6 +33,9 @@ final class QueryReader {
     /** Maximum number of parts that are read ahead for one response. */
     private static final int MAX_AHEAD_PARTS = 1024;
 
+    /** With a smaller share of the response, the lookups of a partition would cost more than its records. */
+    private static final int MIN_SHARE_BYTES = 64 << 10;
+
     private enum Stage {
         /** The event loop, which must not block. */
         LOOP,
@@ -64,6 +67,10 @@ final class QueryReader {
     /** The part of {@link #bytes} that the previous response has announced. */
     private int announcedBytes;
 
+    /** The most room that one part has taken. */
+    private int largestBytes;
+
+    private ReadPlan.Options options;
     private int neededBytes;
     private long busyNanos;
 
@@ -88,6 +95,7 @@ final class QueryReader {
         this.isAbandoned = isAbandoned;
         this.answers = new FetchAnswer[query.parts().size()];
         this.served = answers.length;
+        this.options = new ReadPlan.Options(query.isolation(), false, Integer.MAX_VALUE);
     }
 
     /**
@@ -122,7 +130,7 @@ final class QueryReader {
             fetches.listener.read(result.bytes(), busyNanos);
         }
         if (stage == Stage.STORAGE && bytes > Admission.SMALL_BYTES) {
-            resources.ahead().announce(checks.caller(), query.isolation(), nextReads(), announcedBytes >= bytes / 2);
+            resources.ahead().announce(checks.caller(), options, nextReads(), announcedBytes >= bytes / 2);
         }
         return result;
     }
@@ -130,7 +138,10 @@ final class QueryReader {
     /** Returns false if the next part needs a later stage. */
     private boolean readParts(Stage stage) {
         long begun = fetches.nanos.getAsLong();
-        try (JointRead joint = new JointRead(resources.buffers(), query.isolation(), stage == Stage.STORAGE)) {
+        if (stage == Stage.STORAGE) {
+            options = new ReadPlan.Options(query.isolation(), true, equalShare());
+        }
+        try (JointRead joint = new JointRead(resources.buffers(), options)) {
             while (next < answers.length && neededBytes == 0 && new PartRead(next).run(stage, joint)) {
                 next++;
             }
@@ -138,6 +149,15 @@ final class QueryReader {
         }
         busyNanos += fetches.nanos.getAsLong() - begun;
         return next == answers.length || neededBytes > 0;
+    }
+
+    /** Divides the response among the parts that have a backlog. */
+    private int equalShare() {
+        long sharing = query.parts().stream()
+                .filter(part -> checks.backlogBytes(part) >= MIN_SHARE_BYTES)
+                .limit(limit / MIN_SHARE_BYTES)
+                .count();
+        return (int) (limit / Math.max(1, sharing));
     }
 
     /** The read of one part. */
@@ -240,6 +260,7 @@ final class QueryReader {
 
         private void take(int room) {
             bytes += room;
+            largestBytes = Math.max(largestBytes, room);
             if (bytes >= limit) {
                 served = index + 1;
             }
@@ -272,12 +293,16 @@ final class QueryReader {
     private List<ReadAhead.Next> nextReads() {
         List<ReadAhead.Next> reads = new ArrayList<>();
         int room = limit;
+        // If no part has taken much more than its share, the extents are probably scattered, and will be next time too.
+        int usualBytes = largestBytes / 2 < options.maxScatteredBytes()
+                ? Math.max(largestBytes, options.maxScatteredBytes())
+                : limit;
         for (int turn = 0; turn < answers.length && room > 0 && reads.size() < MAX_AHEAD_PARTS; turn++) {
             if (answers[(served + turn) % answers.length] instanceof FetchAnswer.Records records) {
                 FetchQuery.Part part = query.parts().get(records.part());
                 int maxBytes = Math.min(room, part.maxBytes());
                 long backlog = FetchQuery.backlogBytes(records.nextOffset(), records.status(), query.isolation());
-                int expected = (int) Math.min(maxBytes, backlog);
+                int expected = (int) Math.min(Math.min(maxBytes, usualBytes), backlog);
                 try {
                     if (expected > 0) {
                         reads.add(new ReadAhead.Next(checks.place(part), records.nextOffset(), maxBytes, expected));

@@ -13,6 +13,7 @@ import io.millrace.replication.read.ReadPlan;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +42,8 @@ public final class ReadAhead {
 
     /** Maximum number of announced reads in the broker, of about 200 bytes each. */
     private static final int MAX_READS = 16_384;
+
+    private static final int LARGE_BYTES = 768 << 10;
 
     /** @param expectedBytes the estimated size of the result, at most {@code maxBytes} */
     record Next(Place place, long offset, int maxBytes, int expectedBytes) {}
@@ -69,17 +71,28 @@ public final class ReadAhead {
         return servedBytes.sum();
     }
 
-    /** @param executes whether to begin the reads, on one thread for each shard */
-    void announce(Caller caller, Isolation isolation, List<Next> reads, boolean executes) {
+    /** @param executes whether to begin the reads. Large ones run in parallel, and the others of a shard together */
+    void announce(Caller caller, ReadPlan.Options options, List<Next> reads, boolean executes) {
         if (announced.size() + reads.size() > MAX_READS) {
             return;
         }
-        Map<Shard, List<Next>> byShard = reads.stream()
-                .filter(next -> !isAnnounced(next.place(), next.offset(), isolation))
-                .collect(Collectors.groupingBy(next -> next.place().shard()));
-        for (List<Next> together : byShard.values()) {
+        List<List<Next>> groups = new ArrayList<>();
+        Map<Shard, List<Next>> small = new HashMap<>();
+        for (Next next : reads) {
+            if (isAnnounced(next.place(), next.offset(), options.isolation())) {
+                continue;
+            }
+            if (next.expectedBytes() >= LARGE_BYTES) {
+                groups.add(List.of(next));
+            } else {
+                small.computeIfAbsent(next.place().shard(), any -> new ArrayList<>())
+                        .add(next);
+            }
+        }
+        groups.addAll(small.values());
+        for (List<Next> together : groups) {
             int bytes = together.stream().mapToInt(Next::expectedBytes).sum();
-            new Task(isolation, together, executes ? admission.trySpare(caller, Lane.READ, bytes) : null).start();
+            new Task(options, together, executes ? admission.trySpare(caller, Lane.READ, bytes) : null).start();
         }
     }
 
@@ -112,9 +125,9 @@ public final class ReadAhead {
         }
     }
 
-    /** The announced reads of one response in one shard. Without a grant, they are not executed. */
+    /** Announced reads that are loaded together. Without a grant, they are not executed. */
     private final class Task {
-        private final Isolation isolation;
+        private final ReadPlan.Options options;
         private final List<Next> reads;
         private final @Nullable Grant grant;
         private final AtomicBoolean isClaimed = new AtomicBoolean();
@@ -126,14 +139,14 @@ public final class ReadAhead {
         @GuardedBy("this")
         private long heldBytes;
 
-        Task(Isolation isolation, List<Next> reads, @Nullable Grant grant) {
-            this.isolation = isolation;
+        Task(ReadPlan.Options options, List<Next> reads, @Nullable Grant grant) {
+            this.options = options;
             this.reads = reads;
             this.grant = grant;
         }
 
         private Key key(Next next) {
-            return new Key(next.place().id(), next.offset(), isolation);
+            return new Key(next.place().id(), next.offset(), options.isolation());
         }
 
         void start() {
@@ -152,7 +165,7 @@ public final class ReadAhead {
             if (!isClaimed.compareAndSet(false, true)) {
                 return;
             }
-            try (JointRead joint = new JointRead(pool, isolation, true)) {
+            try (JointRead joint = new JointRead(pool, options)) {
                 int room = grant == null ? 0 : (int) grant.bytes();
                 for (int i = 0; i < reads.size() && room > 0; i++) {
                     Next next = reads.get(i);

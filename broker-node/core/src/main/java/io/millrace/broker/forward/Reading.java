@@ -1,7 +1,6 @@
 package io.millrace.broker.forward;
 
 import io.grpc.Metadata;
-import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.v1.FetchResponse;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +41,7 @@ public interface Reading {
      *
      * @param allowedBytes the memory for batches, at least {@link #remoteBytes}. The read may fail with {@link TooLargeException}
      */
-    CompletableFuture<@Nullable FetchResponse> read(int allowedBytes, ResponseBuffers buffers);
+    CompletableFuture<@Nullable FetchResponse> read(int allowedBytes);
 
     /** Returns the size of the answers that other brokers have ready, once the reading is readable. */
     int remoteBytes();

@@ -6,7 +6,6 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.error.FaultException;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.FetchRequest;
@@ -77,7 +76,7 @@ final class RemoteReading implements Reading {
     }
 
     @Override
-    public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes, ResponseBuffers buffers) {
+    public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
         Attempt attempt;
         synchronized (lock) {
             isAsked = true;

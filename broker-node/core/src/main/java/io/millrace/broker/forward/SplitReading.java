@@ -2,7 +2,6 @@ package io.millrace.broker.forward;
 
 import com.google.common.primitives.Ints;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
@@ -109,7 +108,7 @@ final class SplitReading implements Reading {
     }
 
     @Override
-    public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes, ResponseBuffers buffers) {
+    public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
         int localBytes = Math.max(1, allowedBytes - remoteBytes());
         List<Integer> chosen;
         List<Reading> all;
@@ -126,7 +125,7 @@ final class SplitReading implements Reading {
         }
         List<CompletableFuture<@Nullable FetchResponse>> answers = chosen.stream()
                 .map(all::get)
-                .map(share -> share.read(share.remoteBytes() + localBytes, buffers))
+                .map(share -> share.read(share.remoteBytes() + localBytes))
                 .toList();
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenApply(nothing -> answer(chosen, answers, isLast));

@@ -35,9 +35,9 @@ import io.millrace.storage.StorageException;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
@@ -101,27 +101,18 @@ public final class PartitionReader {
         return readNewest(id, new ReadRequest(offset, maxBytes, false, isolation), resident, maxExtentBytes);
     }
 
-    /**
-     * Finds the extents of a read within {@code maxBytes}, and takes one buffer for them.
-     *
-     * @param usesStorage whether the read may begin in a file or a block
-     */
+    /** Finds the extents of a read within {@code maxBytes}, and takes one buffer for them. */
     public ReadPlan plan(
-            PartitionId id,
-            long offset,
-            int maxBytes,
-            Isolation isolation,
-            boolean usesStorage,
-            IntFunction<ByteBuffer> buffers) {
-        ReadRequest request = new ReadRequest(offset, maxBytes, false, isolation);
+            PartitionId id, long offset, int maxBytes, ReadPlan.Options options, IntFunction<ByteBuffer> buffers) {
+        ReadRequest request = new ReadRequest(offset, maxBytes, false, options.isolation());
+        Predicate<ExtentRow> isAllowed = row -> options.usesStorage() || isInMemory(row);
         Partition partition = readableInMemory(id, request);
         SelectedExtents selected = partition == null ? null : selectNewest(partition, request, anywhere);
         if (selected == null) {
-            selected = withPartition(id, snapshot -> snapshot.select(request, row -> usesStorage || isInMemory(row)));
+            selected = withPartition(
+                    id, snapshot -> snapshot.selectSkipping(request, options.maxScatteredBytes(), isAllowed));
         }
-        return usesStorage
-                        || selected.rows().isEmpty()
-                        || isInMemory(selected.rows().get(0))
+        return selected.rows().isEmpty() || isAllowed.test(selected.rows().get(0))
                 ? selected.plan(buffers)
                 : new ReadPlan.NotInMemory();
     }
@@ -158,14 +149,14 @@ public final class PartitionReader {
         if (run == null) {
             return null;
         }
-        Selection selection = new Selection(request.end(partition), request.maxBytes());
+        Selection selection = new Selection(request.end(partition), request.maxBytes(), Integer.MAX_VALUE);
         for (ExtentRow row : run) {
             if (!selection.add(row)) {
                 break;
             }
         }
         List<EpochStart> epochs = List.of(new EpochStart(partition.leaderEpoch(), partition.firstOffset()));
-        return new SelectedExtents(request, partition, selection.extents, epochs, AbortedRanges.NONE, sources);
+        return new SelectedExtents(request, partition, selection.extents(), epochs, AbortedRanges.NONE, sources);
     }
 
     /** Reads without the index; null if that is not possible. */
@@ -241,29 +232,6 @@ public final class PartitionReader {
         }
     }
 
-    /** Collects enough extents for a read. The first one does not count, since the read may begin near its end. */
-    private static final class Selection {
-        private final List<ExtentRow> extents = new ArrayList<>();
-        private final long end;
-        private final int maxBytes;
-        private long bytes;
-
-        Selection(long end, int maxBytes) {
-            this.end = end;
-            this.maxBytes = maxBytes;
-        }
-
-        /** Takes the next extent, and returns whether more are needed. */
-        boolean add(ExtentRow row) {
-            if (row.baseOffset() >= end) {
-                return false;
-            }
-            extents.add(row);
-            bytes += row.length();
-            return bytes - extents.get(0).length() < maxBytes;
-        }
-    }
-
     /** One partition in one view of the index. */
     private final class Snapshot {
         private final Rows rows;
@@ -283,20 +251,22 @@ public final class PartitionReader {
             return new Snapshot(rows, starts.offered(partition, rows), resource);
         }
 
-        /** @param isUseful tests the first extent. If that fails, no others are selected */
-        SelectedExtents select(ReadRequest request, Predicate<ExtentRow> isUseful) {
+        SelectedExtents selectSkipping(ReadRequest request, int maxScatteredBytes, Predicate<ExtentRow> isUseful) {
+            return select(
+                    request,
+                    maxScatteredBytes,
+                    selection -> selection.addSkipping(rows, partition.handle(), request.offset(), isUseful));
+        }
+
+        private SelectedExtents select(ReadRequest request, int maxScatteredBytes, Consumer<Selection> scan) {
             if (!request.isWithin(partition)) {
                 throw outOfRange(request.offset()).asException();
             }
-            Selection selection = new Selection(request.end(partition), request.maxBytes());
+            Selection selection = new Selection(request.end(partition), request.maxBytes(), maxScatteredBytes);
             if (request.offset() < request.end(partition)) {
-                ExtentRows.scan(
-                        rows,
-                        partition.handle(),
-                        request.offset(),
-                        row -> selection.add(row) && (selection.extents.size() > 1 || isUseful.test(row)));
+                scan.accept(selection);
             }
-            List<ExtentRow> found = selection.extents;
+            List<ExtentRow> found = selection.extents();
             AbortedRanges aborted = request.mayMeetAborted(partition) && !found.isEmpty()
                     ? AbortedRows.overlapping(
                             rows,
@@ -308,7 +278,10 @@ public final class PartitionReader {
         }
 
         ReadBatches read(ReadRequest request) {
-            SelectedExtents selected = select(request, row -> true);
+            SelectedExtents selected = select(
+                    request,
+                    Integer.MAX_VALUE,
+                    selection -> ExtentRows.scan(rows, partition.handle(), request.offset(), selection::add));
             if (request.offset() >= request.end(partition)) {
                 return request.nothing(partition);
             }

@@ -36,6 +36,7 @@ public final class PlannedRead implements ReadPlan {
     private final ByteBuffer target;
 
     private boolean isLoaded;
+    private boolean hasMetDamage;
 
     /** @param maxBytes at least the size of the batch at {@code from} */
     PlannedRead(
@@ -98,11 +99,12 @@ public final class PlannedRead implements ReadPlan {
     /**
      * Verifies the batches; called once.
      *
-     * @return null if the first batch is damaged or has moved. A read of this partition alone repairs or reports that
+     * @return null if a batch is damaged or is not where it was expected. Only a read of this partition alone can answer
      */
     public @Nullable ReadBatches finish() {
         try {
-            return verify();
+            ReadBatches read = verify();
+            return hasMetDamage ? null : read;
         } catch (DamageException | StorageException e) {
             return null;
         }
@@ -119,6 +121,7 @@ public final class PlannedRead implements ReadPlan {
                 break;
             }
             Place begin = i == 0 ? from : reader.start();
+            boolean isWhole = row.length() - begin.position() <= target.remaining();
             Place end;
             try {
                 end = isLoaded && !row.isOffloaded() ? reader.verify(begin, target) : reader.read(begin, target);
@@ -126,12 +129,14 @@ public final class PlannedRead implements ReadPlan {
                 if (target.position() == 0) {
                     throw e;
                 }
+                hasMetDamage = true;
                 break;
             }
             if (end.position() > begin.position()) {
                 next = end.offset();
             }
             if (!reader.isEnd(end)) {
+                hasMetDamage = isWhole;
                 sources.cursors().remember(row, end);
                 break;
             }

@@ -499,10 +499,9 @@ public final class Shard implements AutoCloseable {
             PartitionId partition,
             long offset,
             int maxBytes,
-            Isolation isolation,
-            boolean usesStorage,
+            ReadPlan.Options options,
             IntFunction<ByteBuffer> buffers) {
-        return reading(() -> reader.plan(partition, offset, maxBytes, isolation, usesStorage, buffers));
+        return reading(() -> reader.plan(partition, offset, maxBytes, options, buffers));
     }
 
     /** See {@link PartitionReader#needsStorage}. */

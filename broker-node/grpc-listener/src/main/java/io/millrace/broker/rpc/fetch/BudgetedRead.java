@@ -5,7 +5,6 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
-import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.broker.forward.Reading;
 import io.millrace.broker.quota.Throttle;
 import io.millrace.v1.FetchRequest;
@@ -42,8 +41,6 @@ final class BudgetedRead {
     /** Completes with false when the fetch is cut short or cancelled, which ends the wait for the quota. */
     private final CompletableFuture<Boolean> cut = new CompletableFuture<>();
 
-    private volatile ResponseBuffers buffers = ResponseBuffers.onHeap();
-
     @GuardedBy("this")
     private Reading reading;
 
@@ -79,12 +76,6 @@ final class BudgetedRead {
         this.caller = caller;
         this.reading = readings.of(this.request);
         this.overheadBytes = RESULT_BYTES * (1 + request.getPartsCount());
-    }
-
-    /** Makes the answer use pooled buffers instead of the heap. The caller closes them when it has serialized or discarded it. */
-    ResponseBuffers usePooledBuffers() {
-        buffers = new ResponseBuffers();
-        return buffers;
     }
 
     /** As {@link Reading#start}. */
@@ -179,7 +170,7 @@ final class BudgetedRead {
     private CompletableFuture<@Nullable Answer> read(Grant grant, long leastBytes) {
         int allowed = (int) Math.max(1, Math.min(Integer.MAX_VALUE, grant.bytes() - overheadBytes));
         return CompletableFuture.completedFuture(allowed)
-                .thenCompose(bytes -> reading().read(bytes, buffers))
+                .thenCompose(reading()::read)
                 .whenComplete((response, failure) -> {
                     if (response == null) {
                         grant.close();

@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.buffer.ConnectionBuffers;
-import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.rpc.call.CallReset;
 import io.millrace.broker.rpc.call.ClientStream;
@@ -70,7 +69,6 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
         private final long requestId;
         private final boolean isOfSession;
         private final BudgetedRead reading;
-        private final ResponseBuffers buffers;
 
         /** The memory of the request itself. */
         private final ConnectionBuffers.Hold kept;
@@ -79,14 +77,12 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
             this.requestId = requestId;
             this.isOfSession = isOfSession;
             this.reading = reading;
-            this.buffers = reading.usePooledBuffers();
             this.kept = kept;
         }
 
         private void abandon() {
             reading.abandon();
             kept.close();
-            buffers.close();
         }
     }
 
@@ -249,9 +245,7 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
     private @Nullable Grant send(Prepared answer) {
         pending.remove(answer.of);
         answer.of.kept.close();
-        try (answer.of.buffers) {
-            responses.onNext(answer.response); // copies the records into the buffers of the transport
-        }
+        responses.onNext(answer.response);
         boolean isTaken = responses.isReady();
         if (!isTaken) {
             untaken = answer.grant;

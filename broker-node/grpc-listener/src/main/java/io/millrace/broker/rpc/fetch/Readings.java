@@ -157,8 +157,9 @@ record Readings(
         }
 
         @Override
-        public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes, ResponseBuffers buffers) {
-            return fetch.read(allowedBytes, buffers, read -> {
+        public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
+            // Protobuf would copy a direct buffer to the heap in any case.
+            return fetch.read(allowedBytes, ResponseBuffers.onHeap(), read -> {
                 if (read.neededBytes() > 0) {
                     fetch.abandon();
                     throw new TooLargeException(read.neededBytes());
