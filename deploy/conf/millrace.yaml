@@ -73,6 +73,10 @@ data-directory: /var/lib/millrace
 # affected. The leader's value applies, so use the same value on all brokers.
 #cluster.max-replica-lag: 15s
 
+# If true, a consumer that names its rack reads from a replica in that rack (cluster.rack), even if that is a
+# follower. Use the same value on all brokers.
+#cluster.follower-reads: false
+
 # Number of Raft log entries that each shard retains for new or lagging replicas. A replica that needs older
 # entries copies the whole shard from the leader. Each entry uses a few hundred bytes of memory. Fewer entries
 # are retained if the total would exceed an eighth of the heap.

@@ -90,7 +90,8 @@ public final class Consumer implements AutoCloseable {
                 config.isolation() == ConsumerConfig.Isolation.READ_COMMITTED,
                 FetchSettings.OutOfRange.valueOf(config.outOfRange().name()),
                 config.troubleTimeout().toNanos(),
-                backoff);
+                backoff,
+                config.rack());
     }
 
     /**

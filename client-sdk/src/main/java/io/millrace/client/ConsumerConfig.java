@@ -21,6 +21,8 @@ import java.util.Map;
  * @param troubleTimeout {@code trouble.timeout.millis}: {@link Consumer#poll} throws once a partition has been
  *     unreadable for this long; 0 disables this, and {@link Consumer#trouble} reports the cause
  * @param isolation {@code isolation}: whether records of open and aborted transactions are returned
+ * @param rack {@code rack}: the consumer reads from a replica in this rack, if the brokers have
+ *     {@code cluster.follower-reads}. Empty: it reads from the leaders
  */
 public record ConsumerConfig(
         long prefetchBytes,
@@ -32,7 +34,8 @@ public record ConsumerConfig(
         int maxPollRecords,
         OutOfRange outOfRange,
         Duration troubleTimeout,
-        Isolation isolation) {
+        Isolation isolation,
+        String rack) {
 
     public ConsumerConfig {
         Settings.within("prefetch.bytes", prefetchBytes, 64 << 10, 16L << 30);
@@ -43,6 +46,33 @@ public record ConsumerConfig(
         Settings.within("request.timeout.millis", requestTimeout, Duration.ofMillis(1), Duration.ofHours(1));
         Settings.within("trouble.timeout.millis", troubleTimeout, Duration.ZERO, Duration.ofDays(1));
         Settings.within("max.poll.records", maxPollRecords, 1, 1 << 20);
+        Settings.within("the length of rack", rack.length(), 0, Short.MAX_VALUE);
+    }
+
+    /** Creates a configuration without a rack. */
+    public ConsumerConfig(
+            long prefetchBytes,
+            int fetchBytes,
+            int partitionFetchBytes,
+            int minBytes,
+            Duration maxWait,
+            Duration requestTimeout,
+            int maxPollRecords,
+            OutOfRange outOfRange,
+            Duration troubleTimeout,
+            Isolation isolation) {
+        this(
+                prefetchBytes,
+                fetchBytes,
+                partitionFetchBytes,
+                minBytes,
+                maxWait,
+                requestTimeout,
+                maxPollRecords,
+                outOfRange,
+                troubleTimeout,
+                isolation,
+                "");
     }
 
     public static Builder builder() {
@@ -76,6 +106,7 @@ public record ConsumerConfig(
         builder.outOfRange = outOfRange;
         builder.troubleTimeout = troubleTimeout;
         builder.isolation = isolation;
+        builder.rack = rack;
         return builder;
     }
 
@@ -111,6 +142,7 @@ public record ConsumerConfig(
         private OutOfRange outOfRange = OutOfRange.FAIL;
         private Duration troubleTimeout = Duration.ZERO;
         private Isolation isolation = Isolation.READ_COMMITTED;
+        private String rack = "";
 
         private Builder() {}
 
@@ -164,6 +196,11 @@ public record ConsumerConfig(
             return this;
         }
 
+        public Builder rack(String value) {
+            this.rack = value;
+            return this;
+        }
+
         void read(Settings settings) {
             settings.integer("prefetch.bytes", this::prefetchBytes);
             settings.int32("fetch.bytes", this::fetchBytes);
@@ -175,6 +212,7 @@ public record ConsumerConfig(
             settings.millis("trouble.timeout.millis", this::troubleTimeout);
             settings.choice("out.of.range", OutOfRange.class, this::outOfRange);
             settings.choice("isolation", Isolation.class, this::isolation);
+            settings.text("rack", this::rack);
         }
 
         public ConsumerConfig build() {
@@ -188,7 +226,8 @@ public record ConsumerConfig(
                     maxPollRecords,
                     outOfRange,
                     troubleTimeout,
-                    isolation);
+                    isolation,
+                    rack);
         }
     }
 }

@@ -67,7 +67,7 @@ public final class SubscriptionBuilder {
 
     /**
      * Sets this member's rack ({@code rack}). The group prefers to assign it partitions with a nearby leader, unless
-     * that disadvantages another member.
+     * that disadvantages another member. It also replaces {@link ConsumerConfig#rack}.
      */
     public SubscriptionBuilder rack(String name) {
         this.rack = name;
@@ -266,7 +266,8 @@ public final class SubscriptionBuilder {
         if (skipsPoison && deadLetterTopic != null) {
             throw new IllegalArgumentException("skip.poison and dead.letter.topic are mutually exclusive");
         }
-        Consumer reader = client.reader(consumer);
+        Consumer reader = client.reader(
+                rack.isEmpty() ? consumer : consumer.toBuilder().rack(rack).build());
         try {
             Subscription subscription = prepare(reader, work, afterwards);
             subscription.start();

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Incremental fetch sessions, in Kafka's protocol and in the Java client. */
 @Timeout(120)
 final class FetchSessionsTest {
-    private static final String INCREMENTAL = "millrace_fetch_incremental_total";
+    private static final String INCREMENTAL = "millrace_fetch_incremental_total{protocol=\"grpc\"}";
 
     @ParameterizedTest
     @ValueSource(ints = {7, 12, 17})

@@ -1,6 +1,7 @@
 package io.millrace.client.consume;
 
 import io.millrace.client.cluster.ClusterView;
+import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.SharedBytes;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -61,6 +62,11 @@ record FetchAnswers(
         } else if (result.hasError()) {
             onFault(lane, partition, FaultCodec.decode(result.getError()), now);
         } else if (result.getBatches().isEmpty()) {
+            if (result.hasReadReplica()) {
+                partition.readFrom(new BrokerAddress(
+                        result.getReadReplica().getHost(),
+                        result.getReadReplica().getPort()));
+            }
             partition.fetchedNothing(
                     result.getLogEnd(), settings.readCommitted() ? result.getLastStableOffset() : result.getLogEnd());
         } else {

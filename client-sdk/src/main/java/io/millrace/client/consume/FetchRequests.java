@@ -114,7 +114,8 @@ final class FetchRequests {
         Map<FetchLane, List<PartitionFetch>> ready = new LinkedHashMap<>();
         for (PartitionFetch each : partitions) {
             BrokerAddress leader = cluster.leader(each.id().topic(), each.id().partition());
-            FetchLane lane = lanes.computeIfAbsent(leader != null ? leader : cluster.anyBroker(), FetchLane::new);
+            BrokerAddress source = each.follower() != null ? each.follower() : leader;
+            FetchLane lane = lanes.computeIfAbsent(source != null ? source : cluster.anyBroker(), FetchLane::new);
             if (each.mayAsk(now, lane.broker(), leader) && !lane.pause().lasts(now)) {
                 ready.computeIfAbsent(lane, any -> new ArrayList<>()).add(each);
             }
@@ -152,6 +153,7 @@ final class FetchRequests {
                 .setMaxWaitMillis((int) TimeUnit.NANOSECONDS.toMillis(waitNanos))
                 .setMinBytes(settings.minBytes())
                 .setMaxBytes(maxBytes)
+                .setRack(settings.rack())
                 .setIsolation(settings.readCommitted() ? Isolation.READ_COMMITTED : Isolation.READ_UNCOMMITTED);
         boolean waits = purpose == Purpose.WAIT;
         boolean isOfSession = waits && !cluster.isForwarded() && !lane.session().isInFlight();

@@ -13,7 +13,8 @@ public record FetchSettings(
         boolean readCommitted,
         OutOfRange outOfRange,
         long troubleNanos,
-        Backoff backoff) {
+        Backoff backoff,
+        String rack) {
 
     /** Where reading resumes when the position cannot be read. */
     public enum OutOfRange {

@@ -44,6 +44,9 @@ final class PartitionFetch {
     /** The leader that received the last request; null: that broker was not known to be the leader. */
     private @Nullable BrokerAddress askedLeader;
 
+    /** The follower to which the leader has sent this consumer; null: it reads from the leader. */
+    private @Nullable BrokerAddress follower;
+
     private @Nullable Fault failure;
     private @Nullable Fault trouble;
     private long troubleSinceNanos;
@@ -94,6 +97,16 @@ final class PartitionFetch {
         failure = null;
         trouble = null;
         leaderEpoch = -1;
+    }
+
+    @Nullable
+    BrokerAddress follower() {
+        return follower;
+    }
+
+    /** Reads from a follower until the next failure. */
+    void readFrom(BrokerAddress replica) {
+        follower = replica;
     }
 
     boolean isRequested() {
@@ -186,6 +199,7 @@ final class PartitionFetch {
         if (trouble == null) {
             troubleSinceNanos = nowNanos;
         }
+        follower = null;
         trouble = why;
         return ++failures;
     }

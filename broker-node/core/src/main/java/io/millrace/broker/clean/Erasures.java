@@ -5,6 +5,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.clean.BackupErasures.Copies;
+import io.millrace.broker.fetch.ReadLeases;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -294,7 +295,10 @@ public record Erasures(
                 long now = nanos.getAsLong();
                 othersDone = isAnyAtWork ? -1 : othersDone < 0 ? now - begun : othersDone;
                 boolean isAbsentForLong = othersDone >= 0 && now - begun - othersDone >= ABSENT.toNanos();
-                if (missing.isEmpty() || isAbsentForLong || now - begun >= LONGEST.toNanos()) {
+                // A broker that is no longer a replica is not queried, but serves reads until its lease ends.
+                boolean haveLeasesEnded =
+                        metadata.image().isStandalone() || now - begun >= ReadLeases.DURATION.toNanos();
+                if ((missing.isEmpty() && haveLeasesEnded) || isAbsentForLong || now - begun >= LONGEST.toNanos()) {
                     return receipt(seats, missing);
                 }
                 awaitNextRound();

@@ -22,6 +22,7 @@ public final class ClientFetches implements AutoCloseable {
     private final Admission admission;
     private final Executor loop;
     private final ReadOrder order = new ReadOrder();
+    private final Redirects redirects = new Redirects();
 
     // This object's lock guards the other fields.
     private @Nullable FetchSession session;
@@ -89,7 +90,6 @@ public final class ClientFetches implements AutoCloseable {
             discard();
             return null;
         }
-        fetches.stats().incremental.increment();
         return occupy(new PendingFetch(checks, open, query, null, loop));
     }
 
@@ -129,7 +129,8 @@ public final class ClientFetches implements AutoCloseable {
     }
 
     private PartChecks checks(Caller caller, FetchQuery query) {
-        return new PartChecks(fetches, caller, query.isolation());
+        return new PartChecks(
+                fetches, caller, query.isolation(), fetches.hasFollowerReads() ? query.rack() : "", redirects);
     }
 
     private boolean isBusy() {

@@ -1,5 +1,6 @@
 package io.millrace.broker.fetch;
 
+import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.error.Fault;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.transaction.AbortedRanges;
@@ -27,6 +28,14 @@ public sealed interface FetchAnswer {
 
         static Records none(int part, PartitionStatus status, long offset) {
             return new Records(part, status, NO_BATCHES, offset, List.of());
+        }
+    }
+
+    /** The client should read the partition from a follower in its rack. */
+    record Redirect(int part, PartitionStatus status, BrokerEntry follower) implements FetchAnswer {
+        @Override
+        public Redirect at(int index) {
+            return new Redirect(index, status, follower);
         }
     }
 

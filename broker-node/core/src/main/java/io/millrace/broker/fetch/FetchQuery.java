@@ -13,8 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param minBytes approximate number of bytes to wait for
  * @param maxBytes limit of all parts together; the first batch is returned even if it is larger
  * @param waitNanos maximum wait
+ * @param rack of a client that can read from a follower; empty: it reads only from leaders
  */
-public record FetchQuery(List<Part> parts, int minBytes, int maxBytes, long waitNanos, Isolation isolation) {
+public record FetchQuery(
+        List<Part> parts, int minBytes, int maxBytes, long waitNanos, Isolation isolation, String rack) {
     /** The maximum number of parts of a query, and of a session. */
     public static final int MAX_PARTS = 10_000;
 
@@ -22,12 +24,16 @@ public record FetchQuery(List<Part> parts, int minBytes, int maxBytes, long wait
         parts = List.copyOf(parts);
     }
 
+    FetchQuery(List<Part> parts, int minBytes, int maxBytes, long waitNanos, Isolation isolation) {
+        this(parts, minBytes, maxBytes, waitNanos, isolation, "");
+    }
+
     FetchQuery withParts(List<Part> others) {
-        return new FetchQuery(others, minBytes, maxBytes, waitNanos, isolation);
+        return new FetchQuery(others, minBytes, maxBytes, waitNanos, isolation, rack);
     }
 
     FetchQuery withoutWait() {
-        return new FetchQuery(parts, minBytes, maxBytes, 0, isolation);
+        return new FetchQuery(parts, minBytes, maxBytes, 0, isolation, rack);
     }
 
     /** A partition as the client names it. */

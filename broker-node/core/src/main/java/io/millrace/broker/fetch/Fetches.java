@@ -4,6 +4,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.common.Faults;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.OffsetAtTime;
 import io.millrace.replication.PartitionStatus;
@@ -13,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Holds what all fetches share, and finds the offsets of start points. Thread safe. */
 public final class Fetches {
@@ -26,6 +28,9 @@ public final class Fetches {
     final Set<PendingFetch> waiting = ConcurrentHashMap.newKeySet();
     volatile boolean isStopping;
     volatile boolean hasObjectStore;
+
+    /** Null: only leaders serve reads. */
+    volatile @Nullable ReadLeases leases;
 
     private final ReadResources resources;
     private final FetchStats stats = new FetchStats();
@@ -71,6 +76,26 @@ public final class Fetches {
 
     /** @param timestampMillis timestamp of the record at the offset, if the search was by time; else -1 */
     public record FoundOffset(long offset, long timestampMillis, int leaderEpoch, PartitionStatus status) {}
+
+    /** Lets clients read from a follower in their rack. */
+    public void enableFollowerReads(ReadLeases granted) {
+        leases = granted;
+    }
+
+    public boolean hasFollowerReads() {
+        return leases != null;
+    }
+
+    /**
+     * Returns a status whose log end no client has passed. A follower can apply and serve an entry before its leader does.
+     * Faults: as {@link Place#status}; SHARD_UNAVAILABLE while that may be the case.
+     */
+    public PartitionStatus newestStatus(Place place) {
+        if (hasFollowerReads() && !place.shard().hasAppliedCommitted()) {
+            throw Faults.unavailable(place.resource(), "The broker has not applied the newest records yet. Try again.");
+        }
+        return place.status();
+    }
 
     public ReadResources resources() {
         return resources;

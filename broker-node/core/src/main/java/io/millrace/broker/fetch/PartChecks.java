@@ -4,6 +4,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Credential;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions.Place;
@@ -24,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the partitions of a caller's parts, and checks permissions, group ownership and offsets. Thread safe. */
-record PartChecks(Fetches fetches, Caller caller, Isolation isolation) {
+record PartChecks(Fetches fetches, Caller caller, Isolation isolation, String rack, Redirects redirects) {
     /** Maximum time for which the search for an unknown group may block a reader's thread. */
     private static final long GROUP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -32,7 +33,7 @@ record PartChecks(Fetches fetches, Caller caller, Isolation isolation) {
     record Rights(ClusterImage image, Credential credential) {}
 
     /** The state of a shard on which the checks depend, apart from the bounds of its partitions. */
-    record ShardState(Leadership leadership, boolean isAvailable, long ownerChanges) {}
+    record ShardState(Leadership leadership, boolean isAvailable, boolean hasLease, long ownerChanges) {}
 
     Rights rights() {
         return new Rights(fetches.partitions.image(), caller.login().credential());
@@ -45,11 +46,15 @@ record PartChecks(Fetches fetches, Caller caller, Isolation isolation) {
     }
 
     ShardState state(Shard shard, boolean hasFences) {
-        return new ShardState(shard.leadership(), shard.unavailable() == null, hasFences ? shard.ownerChanges() : 0);
+        return new ShardState(
+                shard.leadership(), shard.unavailable() == null, hasLease(shard), hasFences ? shard.ownerChanges() : 0);
     }
 
     Place place(FetchQuery.Part part) {
-        Place place = fetches.partitions.place(caller, part.topicId(), part.topic(), part.partition());
+        Place place = rack.isEmpty()
+                ? fetches.partitions.place(caller, part.topicId(), part.topic(), part.partition())
+                : fetches.partitions.placeToRead(
+                        caller, part.topicId(), part.topic(), part.partition(), this::hasLease);
         caller.requireTopic(Operation.READ, place.topic().name());
         if (part.fence() != null) {
             caller.require(Operation.READ, Resource.group(part.fence().group()));
@@ -58,6 +63,46 @@ record PartChecks(Fetches fetches, Caller caller, Isolation isolation) {
             checkEpoch(place, part.currentEpoch());
         }
         return place;
+    }
+
+    private boolean hasLease(Shard shard) {
+        ReadLeases leases = fetches.leases;
+        return leases != null && !rack.isEmpty() && leases.isOwnRack(rack) && leases.serves(shard);
+    }
+
+    boolean isFollower(Place place) {
+        return !rack.isEmpty() && !place.shard().leadership().leading();
+    }
+
+    /** Returns the follower to which this leader sends the client; null: the leader serves it. */
+    @Nullable
+    BrokerEntry nearerReplica(Place place) {
+        ReadLeases leases = fetches.leases;
+        if (leases == null
+                || rack.isEmpty()
+                || leases.isOwnRack(rack)
+                || !redirects.allows(place.id(), fetches.nanos.getAsLong())) {
+            return null;
+        }
+        List<BrokerEntry> near = leases.followersIn(rack, place.shard().id());
+        return near.isEmpty() ? null : near.get(Math.floorMod(place.id().hashCode(), near.size()));
+    }
+
+    /**
+     * Returns a follower's answer instead of a fault. Its lag may be the cause, and a client would reset its offset or give up
+     * its partition. Only the leader reports such faults.
+     */
+    FetchAnswer backToLeader(int index, Place place) {
+        Fault elsewhere = fetches.partitions.routes().elsewhere(place.shard().id(), place.resource());
+        return new FetchAnswer.Failed(
+                index,
+                elsewhere != null
+                        ? elsewhere
+                        : Fault.of(
+                                ErrorCode.SHARD_UNAVAILABLE,
+                                place.resource(),
+                                "The leader has just changed. Try again."),
+                null);
     }
 
     private void checkEpoch(Place place, int expected) {
@@ -122,11 +167,16 @@ record PartChecks(Fetches fetches, Caller caller, Isolation isolation) {
         return part.lastEpoch() >= 0 && (part.lastEpoch() < status.leaderEpoch() || part.offset() > status.logEnd());
     }
 
-    /** Only the leader of a later epoch knows where an epoch ends. A former leader may just lack the newest records. */
-    private static void checkNotTruncated(FetchQuery.Part part, Place place) {
+    /**
+     * Only the leader of a later epoch knows where an epoch ends. A former leader may just lack the newest records. So may a
+     * follower, but its fault only sends the client to the leader.
+     */
+    private void checkNotTruncated(FetchQuery.Part part, Place place) {
         Leadership leadership = place.shard().leadership();
         Partition stored = place.shard().table().get(place.id());
-        if (stored == null || !leadership.leading() || part.lastEpoch() >= stored.leaderEpochIn(leadership.term())) {
+        if (stored == null
+                || !(leadership.leading() || isFollower(place))
+                || part.lastEpoch() >= stored.leaderEpochIn(leadership.term())) {
             return;
         }
         long end = OffsetRange.endOfEpoch(part.lastEpoch(), place.shard().epochs(place.id()), stored);
@@ -142,6 +192,9 @@ record PartChecks(Fetches fetches, Caller caller, Isolation isolation) {
 
     PartitionStatus checkedStatus(FetchQuery.Part part, Place place) {
         PartitionStatus status = place.status();
+        if (part.offset() > status.logEnd()) {
+            status = fetches.newestStatus(place);
+        }
         FetchQuery.Fence fence = part.fence();
         if (fence != null) {
             checkFence(place, fence);

@@ -287,6 +287,12 @@ public final class PendingFetch {
                         query.parts(),
                         served < read.parts().size() ? read.parts().get(served) : null);
             }
+            for (FetchAnswer answer : read.answers()) {
+                if (answer instanceof FetchAnswer.Redirect redirect) {
+                    checks.redirects().add(redirect.status().id(), fetches.nanos.getAsLong());
+                    fetches.stats().redirects.increment();
+                }
+            }
             hasEnded.set(true);
             return result;
         }

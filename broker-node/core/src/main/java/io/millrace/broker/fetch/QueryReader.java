@@ -1,6 +1,7 @@
 package io.millrace.broker.fetch;
 
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.error.Fault;
@@ -166,6 +167,9 @@ final class QueryReader {
         private final FetchQuery.Part part;
         private @Nullable PartitionStatus status;
 
+        /** The partition, if this broker was a follower before it checked the part. */
+        private @Nullable Place followed;
+
         PartRead(int index) {
             this.index = index;
             this.part = query.parts().get(index);
@@ -176,11 +180,17 @@ final class QueryReader {
             boolean mayBlock = stage != Stage.LOOP;
             try {
                 Place place = checks.place(part);
+                followed = checks.isFollower(place) ? place : null;
                 status = index >= served
                         ? checks.unreadStatus(part, place, mayBlock)
                         : mayBlock ? checks.checkedStatus(part, place) : checks.statusInMemory(part, place);
                 if (status == null) {
                     return false;
+                }
+                BrokerEntry nearer = checks.nearerReplica(place);
+                if (nearer != null) {
+                    answers[index] = new FetchAnswer.Redirect(index, status, nearer);
+                    return true;
                 }
                 if (index >= served || part.offset() >= query.isolation().end(status)) {
                     answers[index] = FetchAnswer.Records.none(index, status, part.offset());
@@ -279,13 +289,20 @@ final class QueryReader {
             PartitionStatus newest =
                     status == null || read.status().logEnd() > status.logEnd() ? read.status() : status;
             answers[index] = new FetchAnswer.Records(index, newest, batches, read.nextOffset(), read.aborted());
+            if (followed != null) {
+                fetches.stats().followerBytes.add(batches.remaining());
+            }
         }
 
         private void fail(FaultException failure) {
             BlockPendingException block = BlockPendingException.of(failure);
-            answers[index] = block == null || block.isOutage() || status == null
-                    ? new FetchAnswer.Failed(index, named(failure.fault(), part), status)
-                    : FetchAnswer.Records.none(index, status, part.offset());
+            if (block != null && !block.isOutage() && status != null) {
+                answers[index] = FetchAnswer.Records.none(index, status, part.offset());
+            } else if (followed != null) {
+                answers[index] = checks.backToLeader(index, followed);
+            } else {
+                answers[index] = new FetchAnswer.Failed(index, named(failure.fault(), part), status);
+            }
         }
     }
 

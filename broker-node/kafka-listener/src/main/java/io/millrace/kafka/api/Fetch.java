@@ -34,10 +34,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads stored batches, for full requests and for the incremental requests of a fetch session (KIP-227). */
 record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
-    /** The session epoch of a full request that asks for a session. */
+    /** The session epoch of a full request that opens a session. */
     private static final int OPENING_EPOCH = 0;
 
-    /** The session epoch of a full request that asks for none. */
+    /** The session epoch of a full request that opens none. */
     private static final int SESSIONLESS_EPOCH = -1;
 
     private static final int FIRST_VERSION_WITH_TOPIC_IDS = 13;
@@ -116,7 +116,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
         }
         PendingFetch fetch = opens ? client.open(call.caller(), query) : client.full(call.caller(), query);
         int sessionId = opens ? call.fetches().sessionId() : ConnectionFetches.NO_SESSION;
-        FetchResponses responses = new FetchResponses(core, call, query.maxBytes(), isForLink);
+        FetchResponses responses = new FetchResponses(core, call, query, isForLink);
         // A throttled response has no session, so the client repeats its full request.
         return run(call, fetch, query, result -> responses.full(all, result).setSessionId(sessionId));
     }
@@ -142,8 +142,9 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
         if (fetch == null) {
             return refusal(KafkaError.FETCH_SESSION_ID_NOT_FOUND);
         }
+        core.core().fetches().stats().countIncrementalKafka();
         int sessionId = call.fetches().sessionId();
-        return run(call, fetch, query, new FetchResponses(core, call, query.maxBytes(), false)::incremental)
+        return run(call, fetch, query, new FetchResponses(core, call, query, false)::incremental)
                 .thenApply(response -> response.setSessionId(sessionId));
     }
 
@@ -155,7 +156,8 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                 Math.max(1, Math.min(request.minBytes(), maxBytes)),
                 maxBytes,
                 mayWait && request.minBytes() > 0 ? TimeUnit.MILLISECONDS.toNanos(waitMillis) : 0,
-                KafkaRecords.isolation(request.isolationLevel()));
+                KafkaRecords.isolation(request.isolationLevel()),
+                request.rackId());
     }
 
     private CompletableFuture<FetchResponseData> run(

@@ -7,6 +7,7 @@ import io.millrace.broker.fetch.FetchAnswer;
 import io.millrace.broker.fetch.FetchQuery;
 import io.millrace.broker.fetch.FetchResult;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.quota.Throttle;
 import io.millrace.error.Fault;
@@ -31,10 +32,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds the response to a Fetch request from the result of its read.
  *
- * @param maxBytes the limit of the records
  * @param isForLink the client is a link of another cluster, which stores the batches
  */
-record FetchResponses(KafkaCore core, Call call, int maxBytes, boolean isForLink) {
+record FetchResponses(KafkaCore core, Call call, FetchQuery query, boolean isForLink) {
     /**
      * A partition of a full request.
      *
@@ -72,7 +72,7 @@ record FetchResponses(KafkaCore core, Call call, int maxBytes, boolean isForLink
 
     /** @param all in the order of the request, including those that were not read */
     FetchResponseData full(List<Wanted> all, FetchResult result) {
-        GapMemory memory = new GapMemory(core.core().admission(), call, maxBytes - result.bytes());
+        GapMemory memory = new GapMemory(core.core().admission(), call, query.maxBytes() - result.bytes());
         FetchResponseData response = charged(result);
         int next = 0;
         for (Wanted wanted : all) {
@@ -97,7 +97,7 @@ record FetchResponses(KafkaCore core, Call call, int maxBytes, boolean isForLink
     }
 
     FetchResponseData incremental(FetchResult result) {
-        GapMemory memory = new GapMemory(core.core().admission(), call, maxBytes - result.bytes());
+        GapMemory memory = new GapMemory(core.core().admission(), call, query.maxBytes() - result.bytes());
         FetchResponseData response = charged(result);
         for (FetchAnswer answer : result.answers()) {
             FetchQuery.Part part = result.parts().get(answer.part());
@@ -153,6 +153,15 @@ record FetchResponses(KafkaCore core, Call call, int maxBytes, boolean isForLink
                                 range.logEnd());
             }
             data.setErrorCode(error(part, failed.fault()));
+            if (!query.rack().isEmpty()
+                    && core.core().fetches().hasFollowerReads()
+                    && failed.fault().code().isRetryable()) {
+                data.setPreferredReadReplica(wayBack(part));
+            }
+        } else if (answer instanceof FetchAnswer.Redirect redirect) {
+            fill(data, redirect.status());
+            int follower = redirect.follower().id();
+            data.setPreferredReadReplica(core.address(follower) == null ? KafkaCore.NONE : follower);
         } else if (answer instanceof FetchAnswer.Records records) {
             fill(data, records.status());
             records.aborted()
@@ -175,6 +184,28 @@ record FetchResponses(KafkaCore core, Call call, int maxBytes, boolean isForLink
         return error != KafkaError.NONE
                 ? error
                 : ErrorTable.code(fault.code(), ErrorTable.Family.READ, part.topicId() != null);
+    }
+
+    /**
+     * Returns the broker to which a follower sends a client together with an error, because librdkafka would stay here for
+     * minutes after the error alone. That is the leader. If it is unknown, it is another replica, which may know it.
+     */
+    private int wayBack(FetchQuery.Part part) {
+        Topic topic = topic(part);
+        if (topic == null
+                || part.partition() < 0
+                || part.partition() >= topic.partitions().size()) {
+            return KafkaCore.NONE;
+        }
+        int self = core.config().cluster().brokerId();
+        int shard = Partitions.shardOf(topic, part.partition());
+        int leader = core.leader(shard);
+        if (leader != KafkaCore.NONE) {
+            return leader == self ? KafkaCore.NONE : leader;
+        }
+        List<Integer> replicas = core.replicas(shard);
+        int next = replicas.isEmpty() ? self : replicas.get((replicas.indexOf(self) + 1) % replicas.size());
+        return next == self || core.address(next) == null ? KafkaCore.NONE : next;
     }
 
     private @Nullable Topic topic(FetchQuery.Part part) {

@@ -67,6 +67,9 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
             if (current == KafkaCore.NONE) {
                 return response.setErrorCode(KafkaError.NOT_LEADER_OR_FOLLOWER);
             }
+            if (wanted.leaderEpoch() == current) {
+                end = core.core().fetches().newestStatus(place).logEnd();
+            }
             // Throws if this broker has lost the leadership meanwhile: the epoch may then be that of its successor.
             var unused = core.core().partitions().place(place.topic(), wanted.partition());
             EpochStart found = end(place.shard().epochs(place.id()), wanted.leaderEpoch(), current, end);

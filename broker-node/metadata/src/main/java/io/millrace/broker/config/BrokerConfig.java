@@ -276,6 +276,7 @@ public record BrokerConfig(
      */
     public record Copies(
             Duration maxLag,
+            boolean hasFollowerReads,
             int retainedEntries,
             long retainedBytes,
             long rate,

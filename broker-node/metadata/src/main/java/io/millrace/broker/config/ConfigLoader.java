@@ -179,6 +179,7 @@ public final class ConfigLoader {
                 peers(),
                 new BrokerConfig.Copies(
                         value(Settings.MAX_REPLICA_LAG),
+                        value(Settings.FOLLOWER_READS),
                         value(Settings.RETAINED_ENTRIES),
                         value(Settings.RETAINED_BYTES),
                         value(Settings.COPY_RATE),

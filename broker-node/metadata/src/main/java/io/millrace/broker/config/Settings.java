@@ -99,6 +99,11 @@ public final class Settings {
             "15s",
             "A replica that has not caught up with its leader for this long is reported as out of sync. Writes are not"
                     + " affected. The leader's value applies, so use the same value on all brokers.");
+    public static final Setting<Boolean> FOLLOWER_READS = Setting.bool(
+            "cluster.follower-reads",
+            "false",
+            "If true, a consumer that names its rack reads from a replica in that rack (cluster.rack), even if that is a"
+                    + " follower. Use the same value on all brokers.");
     public static final Setting<Integer> RETAINED_ENTRIES = Setting.number(
             "cluster.retained-entries",
             10,
@@ -608,6 +613,7 @@ public final class Settings {
             RAFT_PORT,
             PAYLOAD_PORT,
             MAX_REPLICA_LAG,
+            FOLLOWER_READS,
             RETAINED_ENTRIES,
             RETAINED_BYTES,
             COPY_RATE,

@@ -8,6 +8,7 @@ import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.copy.CopySources;
 import io.millrace.broker.copy.ReplicaCopies;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.fetch.ReadLeases;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.OpenShards;
@@ -235,6 +236,12 @@ final class ClusterMember implements ClusterRole {
                 fencing.fenceLostBrokers(core.metadata());
             }
         });
+        if (host.config().copies().hasFollowerReads()) {
+            ReadLeases leases = new ReadLeases(core.partitions(), leaders, requests, host.nanos());
+            leases.register();
+            core.fetches().enableFollowerReads(leases);
+            checks.every("read-leases", ReadLeases.RENEWAL, leases::renew);
+        }
         BrokerMetrics.members(host.metrics(), membership, own.shards(), host.changes(), host.view()::image);
         return new Running(member, fencing, core.metadata(), forwarding, parts);
     }

@@ -92,7 +92,6 @@ final class FollowerAppender extends LogAppenderBase {
     private final ShardStateMachine<?> machine;
     private final int broker;
     private final FollowerProgress progress;
-    private final boolean isCommitUrgent;
     private volatile Flight flight;
     private volatile @Nullable Thread thread;
     private volatile boolean isCalled;
@@ -126,7 +125,6 @@ final class FollowerAppender extends LogAppenderBase {
         this.broker = RaftVoter.brokerId(follower.getId().toString());
         this.progress = machine.followers()
                 .track(server.getInfo().getCurrentTerm(), follower.getId().toString());
-        this.isCommitUrgent = machine.isAwaitedOnFollowers();
         this.flight = new Flight(follower.getNextIndex());
     }
 
@@ -194,7 +192,7 @@ final class FollowerAppender extends LogAppenderBase {
 
     /** Whether the commit index needs a heartbeat now. A follower accepts it only up to the entries that it has forced. */
     private boolean hasUrgentCommit() {
-        return isCommitUrgent
+        return machine.isAwaitedOnFollowers()
                 && !hasPendingDataRequests()
                 && !hasAppendEntries()
                 && getRaftLog().getLastCommittedIndex() > urgentCommit;

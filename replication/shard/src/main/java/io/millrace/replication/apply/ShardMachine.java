@@ -87,6 +87,7 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
     private volatile long timeMicros;
     private volatile Leadership leadership = Leadership.none(0);
     private volatile @Nullable Events events;
+    private volatile boolean isAwaitedOnFollowers;
 
     public ShardMachine(
             PartitionIndex index,
@@ -116,6 +117,15 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
 
     public void listenWith(Events heard) {
         events = heard;
+    }
+
+    public void awaitOnFollowers() {
+        isAwaitedOnFollowers = true;
+    }
+
+    @Override
+    public boolean isAwaitedOnFollowers() {
+        return isAwaitedOnFollowers;
     }
 
     public PartitionTable table() {

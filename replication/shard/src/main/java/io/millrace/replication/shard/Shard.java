@@ -274,6 +274,17 @@ public final class Shard implements AutoCloseable {
         return unavailable.get() == null ? seen : Leadership.none(seen.term());
     }
 
+    /** Makes followers learn of commits and apply them at once, because clients read from them. */
+    public void awaitOnFollowers() {
+        machine.awaitOnFollowers();
+    }
+
+    /** Returns whether this replica has applied all entries that it knows to be committed. */
+    public boolean hasAppliedCommitted() {
+        ReplicatedLog<EntryResult> driven = replicatedLog;
+        return driven == null || driven.committedIndex() <= machine.applied().raftIndex();
+    }
+
     /** Returns why the shard does not serve, or null. */
     public @Nullable Fault unavailable() {
         return unavailable.get();

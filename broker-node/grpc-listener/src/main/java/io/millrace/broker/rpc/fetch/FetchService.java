@@ -84,6 +84,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         Context.current().addListener(ended -> fetches.close(), Runnable::run);
         Readings readings = new Readings(
                 fetches,
+                core.fetches().stats(),
                 others == null ? errors : errors.withoutLeaders(), // the client cannot reach the leaders
                 settings.readers(),
                 settings.maxResponseBytes(),

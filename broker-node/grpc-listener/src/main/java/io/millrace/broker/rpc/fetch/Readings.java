@@ -4,11 +4,13 @@ import io.grpc.Context;
 import io.millrace.broker.fetch.ClientFetches;
 import io.millrace.broker.fetch.FetchAnswer;
 import io.millrace.broker.fetch.FetchQuery;
+import io.millrace.broker.fetch.FetchStats;
 import io.millrace.broker.fetch.PendingFetch;
 import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.Origin;
 import io.millrace.broker.forward.Reading;
+import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.WireBytes;
@@ -37,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Readings(
         ClientFetches fetches,
+        FetchStats stats,
         Errors errors,
         Executor readers,
         int maxResponseBytes,
@@ -51,7 +54,8 @@ record Readings(
                 return update(request, query);
             }
             if (others != null) {
-                return others.reading(request.toBuilder().clearSession().build(), maxBytes(request), this::share);
+                return others.reading(
+                        request.toBuilder().clearSession().clearRack().build(), maxBytes(request), this::share);
             }
             if (request.getSession() != FetchSessionStep.SESSION_OPEN) {
                 return new LocalReading(fetches.full(Callers.current(), query), false, false);
@@ -73,9 +77,11 @@ record Readings(
                         WireBytes.idOrNull(part.getTopicId(), "topic_id"), part.getTopic(), part.getPartition()))
                 .toList();
         PendingFetch fetch = fetches.update(Callers.current(), query, forgotten);
-        return fetch == null
-                ? share(FetchRequest.getDefaultInstance())
-                : new LocalReading(fetch, fetches.hasSession(), true);
+        if (fetch == null) {
+            return share(FetchRequest.getDefaultInstance());
+        }
+        stats.countIncrementalGrpc();
+        return new LocalReading(fetch, fetches.hasSession(), true);
     }
 
     private FetchQuery query(FetchRequest request) {
@@ -84,6 +90,9 @@ record Readings(
                     "",
                     "A fetch request can have at most " + FetchQuery.MAX_PARTS + " parts, but this one has "
                             + request.getPartsCount() + ".");
+        }
+        if (request.getRack().length() > Short.MAX_VALUE) {
+            throw Faults.invalid("", "The rack can have at most " + Short.MAX_VALUE + " characters.");
         }
         List<FetchQuery.Part> parts = new ArrayList<>(request.getPartsCount());
         for (FetchPart part : request.getPartsList()) {
@@ -108,7 +117,8 @@ record Readings(
                 TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getMaxWaitMillis())),
                 request.getIsolation() == io.millrace.v1.Isolation.READ_UNCOMMITTED
                         ? Isolation.UNCOMMITTED
-                        : Isolation.COMMITTED);
+                        : Isolation.COMMITTED,
+                request.getRack());
     }
 
     /** Returns the maximum size of the whole answer. */
@@ -128,6 +138,12 @@ record Readings(
             if (answer instanceof FetchAnswer.Records records) {
                 Statuses.fill(result, records.status());
                 result.setBatches(WireBytes.wrapped(records.batches()));
+            } else if (answer instanceof FetchAnswer.Redirect redirect) {
+                Statuses.fill(result, redirect.status());
+                BrokerEntry.Listener address = redirect.follower().client();
+                if (address != null) {
+                    result.getReadReplicaBuilder().setHost(address.host()).setPort(address.port());
+                }
             } else if (answer instanceof FetchAnswer.Failed failed) {
                 if (failed.status() != null) {
                     Statuses.fill(result, failed.status());
@@ -139,7 +155,7 @@ record Readings(
         return response;
     }
 
-    /** Reads partitions that this broker leads. */
+    /** Reads partitions on this broker. */
     private final class LocalReading implements Reading {
         private final PendingFetch fetch;
         private final boolean isInSession;

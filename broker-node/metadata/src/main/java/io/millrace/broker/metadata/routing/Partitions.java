@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -97,6 +98,15 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
     /** Returns a partition, by the topic's id where it is given, else by its name. */
     public Place place(Caller caller, @Nullable UUID topicId, String name, int number) {
         return place(live(caller, Operation.DESCRIBE, topicId, name), number);
+    }
+
+    /** As {@link #place(Caller, UUID, String, int)}, but a replica that {@code serves} need not be the leader. */
+    public Place placeToRead(Caller caller, @Nullable UUID topicId, String name, int number, Predicate<Shard> serves) {
+        Topic topic = live(caller, Operation.DESCRIBE, topicId, name);
+        Shard own = replica(shardOf(topic, number));
+        return own != null && serves.test(own)
+                ? new Place(topic, new PartitionId(topic.id(), number), own)
+                : place(topic, number);
     }
 
     /**

@@ -1,0 +1,219 @@
+package io.millrace.kafka;
+
+import static io.millrace.kafka.FetchRequests.append;
+import static io.millrace.kafka.FetchRequests.partitions;
+import static io.millrace.kafka.FetchRequests.request;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.millrace.broker.PreferredLeaders;
+import io.millrace.broker.fixture.Reassigner;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCluster;
+import io.millrace.broker.fixture.UniqueName;
+import io.millrace.client.Consumer;
+import io.millrace.client.ConsumerConfig;
+import io.millrace.client.FencedException;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.StartAt;
+import io.millrace.client.TopicPartition;
+import io.millrace.replication.apply.ShardMachine;
+import io.millrace.replication.shard.Shard;
+import io.millrace.testing.FullStage;
+import io.millrace.v1.TopicDescription;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Reads from a follower in the client's rack. Each broker has a rack of its own. */
+@FullStage
+@Timeout(180)
+final class FollowerReadsTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final String SERVED = "millrace_fetch_follower_bytes_total";
+
+    private static TestCluster cluster;
+
+    private final TopicDescription topic;
+    private final String name;
+    private final TestBroker leader;
+    private final TestBroker follower;
+    private final String rack;
+
+    @BeforeAll
+    static void start(@TempDir Path directory) {
+        cluster = TestCluster.of(directory, 3, "kafka.port=0", "cluster.follower-reads=true");
+        cluster.ids().stream()
+                .map(id -> cluster.startLater(id, "cluster.rack=rack-" + id))
+                .toList()
+                .forEach(started -> cluster.adopt(started.join()));
+        cluster.awaitReady();
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    FollowerReadsTest(@UniqueName String name) {
+        PreferredLeaders.elect(cluster);
+        this.name = name;
+        topic = cluster.createTopic(1, name, 1);
+        leader = cluster.broker(cluster.leader(1, topic, 0));
+        follower = cluster.broker(leader.id() % 3 + 1);
+        rack = "rack-" + follower.id();
+        append(leader, name, 0, 10);
+        await().atMost(PATIENCE)
+                .until(() -> fetch(leader, rack, 0).preferredReadReplica() == follower.id()
+                        && hasRecords(fetch(follower, rack, 0)));
+    }
+
+    @Test
+    void onlyAClientInTheRackOfAFollowerReadsThere() {
+        for (String other : List.of("", "elsewhere", "rack-" + leader.id())) {
+            assertThat(hasRecords(fetch(leader, other, 0))).isTrue();
+            assertThat(error(fetch(follower, other, 0))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+        }
+    }
+
+    @Test
+    void theLeaderServesAClientThatReturns() throws IOException {
+        try (GroupConnection connection = new GroupConnection(new KafkaBroker(leader))) {
+            await().atMost(PATIENCE).until(() -> fetch(connection, rack, 0).preferredReadReplica() == follower.id());
+            assertThat(hasRecords(fetch(connection, rack, 0))).isTrue();
+        }
+    }
+
+    @Test
+    void aFollowerThatLagsSendsItsClientsToTheLeader() {
+        whileApplyIsBlocked(follower, () -> {
+            append(leader, name, 0, 10);
+            assertThat(hasRecords(fetch(follower, rack, 1))).isFalse();
+            assertThat(fetch(follower, rack, 2))
+                    .returns(Errors.NOT_LEADER_OR_FOLLOWER, FollowerReadsTest::error)
+                    .returns(leader.id(), PartitionData::preferredReadReplica);
+            await().atMost(PATIENCE).until(() -> error(fetch(follower, rack, 0)) == Errors.NOT_LEADER_OR_FOLLOWER);
+            await().atMost(PATIENCE).until(() -> hasRecords(fetch(leader, rack, 0)));
+        });
+        await().atMost(PATIENCE).until(() -> hasRecords(fetch(follower, rack, 1)));
+    }
+
+    @Test
+    void aLeaderThatAppliesAfterItsFollowerResetsNoOffset() {
+        whileApplyIsBlocked(leader, () -> {
+            var unused = CompletableFuture.runAsync(() -> append(leader, name, 0, 10));
+            await().atMost(PATIENCE).until(() -> hasRecords(fetch(follower, rack, 1)));
+            assertThat(error(fetch(leader, rack, 2))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+        });
+        await().atMost(PATIENCE).until(() -> error(fetch(leader, rack, 3)) == Errors.OFFSET_OUT_OF_RANGE);
+    }
+
+    @Test
+    void aFollowerServesNoOpenOrAbortedTransaction() {
+        Map<String, Object> config = new HashMap<>(new KafkaBroker(leader).clientConfig());
+        config.putAll(Map.of("transactional.id", name, "client.rack", rack, "isolation.level", "read_committed"));
+        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+                var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            var unused = producer.send(new ProducerRecord<>(name, "aborted"));
+            producer.flush();
+            assertThat(hasRecords(await().atMost(PATIENCE)
+                            .until(() -> fetch(follower, rack, 1), data -> data.highWatermark() == 2)))
+                    .isFalse();
+            producer.abortTransaction();
+            await().atMost(PATIENCE).until(() -> fetch(follower, rack, 1).lastStableOffset() == 3);
+            append(leader, name, 0, 10);
+
+            consumer.assign(List.of(new org.apache.kafka.common.TopicPartition(name, 0)));
+            untilTheFollowerServes(() -> {
+                consumer.assignment().forEach(partition -> consumer.seek(partition, 1));
+                assertThat(consumer.poll(PATIENCE)).singleElement().matches(record -> record.offset() == 3);
+            });
+        }
+    }
+
+    @Test
+    void theJavaClientFollowsAMoveAndIsFencedAtAFollower() {
+        TopicPartition partition = new TopicPartition(name, 0);
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + leader.port("grpc"));
+                Consumer consumer = client.newConsumer(ConsumerConfig.fromProperties(Map.of("rack", rack)));
+                Consumer successor = client.newConsumer()) {
+            consumer.claim(name, List.of(partition), StartAt.start());
+            Runnable reread = () -> {
+                consumer.seek(partition, 0);
+                assertThat(consumer.poll(PATIENCE)).hasSize(1);
+            };
+            untilTheFollowerServes(reread);
+
+            int third = follower.id() % 3 + 1;
+            int target = cluster.describe(1).getShardsList().stream()
+                    .filter(shard -> shard.getId() != 0 && shard.getLeader() == third)
+                    .findAny()
+                    .orElseThrow()
+                    .getId();
+            new Reassigner(leader).move(name, 0, target);
+            untilTheFollowerServes(reread);
+
+            successor.claim(name, List.of(partition), StartAt.start());
+            assertThatThrownBy(() -> consumer.poll(PATIENCE)).isInstanceOf(FencedException.class);
+        }
+    }
+
+    private void untilTheFollowerServes(Runnable read) {
+        double before = follower.metric(SERVED);
+        await().atMost(PATIENCE).pollInSameThread().until(() -> {
+            read.run();
+            return follower.metric(SERVED) > before;
+        });
+    }
+
+    private void whileApplyIsBlocked(TestBroker broker, Runnable action) {
+        Shard shard = Objects.requireNonNull(
+                broker.broker.core().partitions().replica(new Reassigner(leader).shardOf(name, 0)));
+        ((ShardMachine) shard.machine()).amend(rows -> action.run());
+    }
+
+    private PartitionData fetch(TestBroker broker, String clientRack, long offset) {
+        try (GroupConnection connection = new GroupConnection(new KafkaBroker(broker))) {
+            return fetch(connection, clientRack, offset);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private PartitionData fetch(GroupConnection connection, String clientRack, long offset) {
+        return partitions((FetchResponseData) connection.ask(
+                        11, request(topic, offset, 0).setRackId(clientRack).setIsolationLevel((byte) 1)))
+                .get(0);
+    }
+
+    private static boolean hasRecords(PartitionData data) {
+        return data.records().sizeInBytes() > 0;
+    }
+
+    private static Errors error(PartitionData data) {
+        return Errors.forCode(data.errorCode());
+    }
+}
