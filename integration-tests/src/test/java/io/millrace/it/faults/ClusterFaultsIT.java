@@ -1,6 +1,7 @@
 package io.millrace.it.faults;
 
 import io.millrace.it.faults.check.Check;
+import io.millrace.it.faults.check.ReadSources;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Testbed;
 import io.millrace.it.faults.testbed.Waits;
@@ -65,6 +66,7 @@ class ClusterFaultsIT {
             round.startMirroring();
             workloads.start();
             workloads.awaitProgress();
+            ReadSources.awaitFollowers(round);
             operations.start();
 
             Nemesis nemesis = new Nemesis(round, schedule.unreliableDisk());
@@ -82,6 +84,7 @@ class ClusterFaultsIT {
 
             testbed.cluster().awaitHealthy();
             workloads.awaitProgress();
+            ReadSources.awaitMore(round);
             operations.stopWriters();
             workloads.stopWriters();
             operations.awaitWriters();

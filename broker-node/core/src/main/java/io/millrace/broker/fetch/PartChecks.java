@@ -89,7 +89,7 @@ record PartChecks(Fetches fetches, Caller caller, Isolation isolation, String ra
     }
 
     /**
-     * Returns a follower's answer instead of a fault. Its lag may be the cause, and a client would reset its offset or give up
+     * Returns a follower's answer instead of a fault. Its lag may be the cause, and a client would reset its offset or release
      * its partition. Only the leader reports such faults.
      */
     FetchAnswer backToLeader(int index, Place place) {

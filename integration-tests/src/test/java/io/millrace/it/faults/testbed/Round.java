@@ -12,7 +12,10 @@ import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -26,6 +29,7 @@ public final class Round implements AutoCloseable {
     private final List<String> topics = new CopyOnWriteArrayList<>();
     private final AtomicInteger disruptions = new AtomicInteger();
     private final Multiset<String> moves = ConcurrentHashMultiset.create();
+    private final Map<RackClient, String> rackTopics = new ConcurrentSkipListMap<>();
     private final String mirrorAddress;
     private ForkedBroker mirror;
 
@@ -64,6 +68,16 @@ public final class Round implements AutoCloseable {
     /** Makes a topic subject to the operations and the final checks. */
     public void addTopic(String topic) {
         topics.add(topic);
+    }
+
+    /** Declares that a client reads a topic from followers throughout the round, and returns the client's rack. */
+    public String readsInRack(RackClient client, String topic) {
+        rackTopics.put(client, topic);
+        return client.rack();
+    }
+
+    public Map<RackClient, String> rackTopics() {
+        return Collections.unmodifiableMap(rackTopics);
     }
 
     public List<String> topics() {

@@ -34,6 +34,7 @@ public final class Testbed implements AutoCloseable {
         "cluster.retained-bytes=32MiB",
         "cluster.retained-entries=2000",
         "cluster.max-replica-lag=" + MAX_REPLICA_LAG.toSeconds() + "s",
+        "cluster.follower-reads=true",
         "cluster.balance-delay=1m",
         "cluster.balance-disk-percent=100",
         "backup.interval=3s",
@@ -60,7 +61,10 @@ public final class Testbed implements AutoCloseable {
                 .toList();
         ClusterBuilder builder = ForkedCluster.in(directory);
         for (int broker = 1; broker <= CAPACITY; broker++) {
-            builder.runUnder(broker, wrapper);
+            builder.runUnder(
+                    broker,
+                    Stream.concat(wrapper.stream(), Stream.of("MILLRACE_CLUSTER_RACK=" + rack(broker)))
+                            .toList());
         }
         cluster = builder.capacity(CAPACITY)
                 .otherMachines(1)
@@ -73,6 +77,10 @@ public final class Testbed implements AutoCloseable {
                 .settings("object-store.url=" + store)
                 .start();
         client = connect(false);
+    }
+
+    static String rack(int broker) {
+        return "rack-" + broker;
     }
 
     public Path directory() {

@@ -3,7 +3,9 @@ package io.millrace.it.faults.workload;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.ObjectArrays;
 import io.millrace.it.faults.testbed.Activity;
+import io.millrace.it.faults.testbed.RackClient;
 import io.millrace.it.faults.testbed.Records;
 import io.millrace.it.faults.testbed.Round;
 import java.io.IOException;
@@ -28,7 +30,7 @@ import org.apache.kafka.common.errors.UnknownMemberIdException;
 
 /**
  * Kafka's idempotent producer and two members of a group. A member receives consecutive offsets while it owns a
- * partition, and the group never falls behind an acknowledged commit.
+ * partition, and the group never falls behind an acknowledged commit. The classic group reads from followers.
  */
 public final class KafkaGroup extends Activity {
     private final GroupProtocol protocol;
@@ -40,12 +42,14 @@ public final class KafkaGroup extends Activity {
     public KafkaGroup(GroupProtocol protocol, Round round, long seed) {
         super("kafka-" + protocol.name().toLowerCase(Locale.ROOT) + "-group", round, seed);
         this.protocol = protocol;
-        topic = new FlightTopic(round, createTopic(toString()));
+        topic = new FlightTopic(round, createTopic(toString(), random.nextInt(2, 5), Map.of()));
     }
 
     @Override
     public void start() {
-        String[] settings = KafkaClients.memberSettings(testbed, topic.name(), protocol);
+        String rack = protocol == GroupProtocol.CLASSIC ? round.readsInRack(RackClient.KAFKA, topic.name()) : "";
+        String[] settings = ObjectArrays.concat(
+                KafkaClients.memberSettings(testbed, topic.name(), protocol), "client.rack=" + rack);
         startWriter(topic.kafkaProducer(oneOf(KafkaClients.COMPRESSIONS)));
         startReader(running -> new Member().run(settings, running));
         startReader(running -> new Member().run(settings, running));

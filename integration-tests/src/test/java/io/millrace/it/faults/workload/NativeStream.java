@@ -1,6 +1,8 @@
 package io.millrace.it.faults.workload;
 
+import io.millrace.client.ConsumerConfig;
 import io.millrace.it.faults.testbed.Activity;
+import io.millrace.it.faults.testbed.RackClient;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.load.Workload;
 import java.io.IOException;
@@ -27,8 +29,14 @@ public final class NativeStream extends Activity {
                 random.nextInt(10, 25),
                 random.nextInt(16, 2_000),
                 1);
+        ConsumerConfig consumer = ConsumerConfig.builder()
+                .rack(round.readsInRack(RackClient.MILLRACE, topic))
+                .build();
         load = own(new Workload(
-                testbed.cluster().bootstrap(), topic, size, testbed.cluster().credentials()::login));
+                testbed.cluster().bootstrap(),
+                topic,
+                size,
+                config -> testbed.cluster().credentials().login(config).consumer(consumer)));
     }
 
     @Override
