@@ -4,33 +4,47 @@ import static io.millrace.kafka.FetchRequests.append;
 import static io.millrace.kafka.FetchRequests.partitions;
 import static io.millrace.kafka.FetchRequests.request;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.FetchCall;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.UniqueName;
+import io.millrace.client.Access;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerConfig;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.TopicPartition;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.DeleteTopicRequest;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchSessionStep;
 import io.millrace.v1.TopicDescription;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -159,6 +173,48 @@ final class FetchSessionsTest {
             consumer.assign(name);
             for (int number = 0; number < 6; number++) {
                 assertNext(consumer, new TopicPartition(name, number), 0);
+            }
+        }
+    }
+
+    @Test
+    @FullStage
+    void aSessionKeepsToTheQuotaAndLosesAnIdlePartitionWithItsRule(@TempDir Path directory) throws Exception {
+        try (SecuredKafka secured = new SecuredKafka(directory)) {
+            secured.user("ann", true);
+            secured.user("bob", false);
+            var rules = List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.TOPIC, "t"));
+            secured.access().addRules(rules);
+            Map<String, Object> config = secured.client("PLAIN", "bob", SecuredKafka.PASSWORD);
+            config.putAll(Map.of("auto.offset.reset", "earliest", "fetch.max.wait.ms", 20));
+            try (Admin admin = Admin.create(secured.client("PLAIN", "ann", SecuredKafka.PASSWORD));
+                    var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+                admin.createTopics(List.of(new NewTopic("t", 1, (short) 1)))
+                        .all()
+                        .get();
+                var quota = new ClientQuotaAlteration.Op("consumer_byte_rate", 100_000.0);
+                admin.alterClientQuotas(List.of(new ClientQuotaAlteration(
+                                new ClientQuotaEntity(Map.of("user", "bob")), List.of(quota))))
+                        .all()
+                        .get();
+                IntStream.range(0, 2).forEach(i -> append(secured.broker, "t", 0, i == 0 ? 300_000 : 10));
+                consumer.assign(List.of(new org.apache.kafka.common.TopicPartition("t", 0)));
+                List<Long> offsets = new ArrayList<>();
+                while (offsets.size() < 2) {
+                    consumer.poll(Duration.ofSeconds(1)).forEach(record -> offsets.add(record.offset()));
+                }
+                assertThat(offsets).containsExactly(0L, 1L);
+                assertThat(consumer.metrics().values())
+                        .anyMatch(metric -> metric.metricName().name().equals("fetch-throttle-time-max")
+                                && (double) metric.metricValue() > 0);
+                assertThat(consumer.poll(Duration.ofSeconds(1))).isEmpty();
+
+                secured.access()
+                        .addRules(List.of(SecuredKafka.rule("bob", Access.Operation.DESCRIBE, Access.Kind.TOPIC, "t")));
+                secured.access().removeRules(rules);
+
+                assertThatThrownBy(() -> consumer.poll(Duration.ofSeconds(60)))
+                        .isInstanceOf(TopicAuthorizationException.class);
             }
         }
     }

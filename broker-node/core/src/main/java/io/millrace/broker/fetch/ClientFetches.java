@@ -57,7 +57,7 @@ public final class ClientFetches implements AutoCloseable {
         return new PendingFetch(checks, once, query, order, loop);
     }
 
-    /** As {@link #full}, and replaces the session by one with these parts. {@link #hasSession} tells whether it could. */
+    /** As {@link #full}, and replaces the session by one with these parts. {@link #hasSession} returns whether it could. */
     public synchronized PendingFetch open(Caller caller, FetchQuery query) {
         if (isBusy() || query.parts().isEmpty()) {
             discard();

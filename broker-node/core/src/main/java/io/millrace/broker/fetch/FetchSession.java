@@ -283,7 +283,7 @@ final class FetchSession {
         return new FetchResult(requested, List.of(answers), 0, read.servedParts());
     }
 
-    /** Takes the read of a visit, and returns the answers that tell the client anything new. */
+    /** Takes the read of a visit, and returns the answers that are new to the client. */
     synchronized FetchResult incrementalResult(Visit visit, FetchResult read) {
         List<FetchAnswer> news = read.answers().stream()
                 .filter(answer -> isNews(visit.entries.get(answer.part()), answer))

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides which followers may serve reads. A follower regularly requests the leader's applied index. Once the follower
  * has applied that index, it serves until {@link #DURATION} after it <em>sent</em> the request. So its state is never older than
- * that, whether it lags or is cut off. The requests tell the leader which followers serve. Thread safe.
+ * that, whether it lags or is cut off. The requests show the leader which followers serve. Thread safe.
  */
 public final class ReadLeases {
     private static final Logger LOG = LoggerFactory.getLogger(ReadLeases.class);
