@@ -30,7 +30,7 @@ public final class DiskFiles implements FileOps {
     /** Fits a read of 1 MiB at any alignment. */
     private static final int READ_BYTES = (1 << 20) + 2 * ALIGNMENT;
 
-    private static final int MAX_READ_BUFFERS = 16;
+    private static final int MAX_READ_BUFFERS = 64;
 
     private final boolean direct;
     private final AlignedBuffers readBuffers = new AlignedBuffers(READ_BYTES, MAX_READ_BUFFERS);

@@ -18,8 +18,11 @@ import org.slf4j.LoggerFactory;
 public record StartRoom(ToLongFunction<Path> usableBytes, Pause pause) {
     private static final Logger LOG = LoggerFactory.getLogger(StartRoom.class);
 
-    /** More than all shards write while they open. */
+    /** The minimum, however few shards there are. */
     static final long NEEDED_BYTES = 16L << 20;
+
+    /** More than one shard writes while it opens. */
+    private static final long SHARD_BYTES = 2L << 20;
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
     private static final int PAUSES_BETWEEN_WARNINGS = 60;
@@ -31,18 +34,19 @@ public record StartRoom(ToLongFunction<Path> usableBytes, Pause pause) {
     }
 
     /** Returns when there is space, without a timeout. {@code /readyz} and the log say what the broker waits for. */
-    public void await(Path directory, Opening progress) {
+    public void await(Path directory, int shards, Opening progress) {
+        long needed = Math.max(NEEDED_BYTES, shards * SHARD_BYTES);
         long left = usableBytes.applyAsLong(directory);
-        for (int pauses = 0; left < NEEDED_BYTES; pauses++) {
+        for (int pauses = 0; left < needed; pauses++) {
             if (pauses % PAUSES_BETWEEN_WARNINGS == 0) {
                 LOG.warn(
                         "The disk of {} is full: {} bytes are free, but startup requires {}. Delete files that do not"
                                 + " belong to the broker, or enlarge the disk. Startup continues when space is available.",
                         directory,
                         left,
-                        NEEDED_BYTES);
+                        needed);
             }
-            progress.waitsForRoom(left, NEEDED_BYTES);
+            progress.waitsForRoom(left, needed);
             rest();
             left = usableBytes.applyAsLong(directory);
         }

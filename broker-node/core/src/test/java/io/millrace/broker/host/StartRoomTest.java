@@ -18,7 +18,7 @@ class StartRoomTest {
         new StartRoom(
                         directory -> left.remove(),
                         duration -> reasons.addAll(progress.state().reasons()))
-                .await(Path.of("data"), progress);
+                .await(Path.of("data"), 2, progress);
         assertThat(left).isEmpty();
     }
 

@@ -1,5 +1,6 @@
 package io.millrace.kafka.api;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.cluster.Peer;
@@ -13,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.Listener;
@@ -22,9 +24,14 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.ReplicaState;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.TopicData;
 
 /** Describes the metadata shard as Kafka's metadata quorum. An offset is a Raft index, and an epoch is a term. */
-record DescribeQuorum(KafkaCore core) implements Api.Handler<DescribeQuorumRequestData> {
+record DescribeQuorum(KafkaCore core, Executor queries) implements Api.Handler<DescribeQuorumRequestData> {
     private static final String TOPIC = "__cluster_metadata";
     private static final int FIRST_VERSION_WITH_NODES = 2;
+
+    /** A query waits for a broker that is down, so these requests occupy one thread at most. */
+    DescribeQuorum(KafkaCore core) {
+        this(core, MoreExecutors.newSequentialExecutor(task -> core.bulkCalls().execute(task)));
+    }
 
     @Override
     public CompletableFuture<DescribeQuorumResponseData> answer(DescribeQuorumRequestData request, Call call) {
@@ -34,7 +41,7 @@ record DescribeQuorum(KafkaCore core) implements Api.Handler<DescribeQuorumReque
                     .setErrorMessage("Describing the quorum requires the describe permission on the cluster."));
         }
         return KafkaCore.run(
-                core.bulkCalls(),
+                queries,
                 () -> isForMetadata(request)
                         ? describe(request, call)
                         : failed(request, KafkaError.UNKNOWN_TOPIC_OR_PARTITION));

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * <ul>
  * <li>The CPU time of this process, relative to its cores.
  * <li>The usage, by all processes, of the CPUs on which it may run.
- * <li>1 if its control group was throttled, which covers fractional and shared limits.
+ * <li>1 if its control group was throttled, which covers fractional limits.
  * </ul>
  *
  * <p>The JVM's own measurement has one interval for all callers, so using it would distort the CPU metrics.

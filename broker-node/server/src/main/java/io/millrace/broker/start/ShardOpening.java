@@ -59,7 +59,7 @@ final class ShardOpening {
     OpenShards open(SortedSet<Integer> ids, OpenShards.@Nullable Replicated replicated) {
         DataDirectory directory = host.directory();
         new StartRoom(host.environment().usableBytes(), duration -> TimeUnit.NANOSECONDS.sleep(duration.toNanos()))
-                .await(directory.root(), host.opening());
+                .await(directory.root(), ids.size(), host.opening());
         OpenShards shards =
                 OpenShards.open(directory, memory, settings(), replicated, ids, new MetadataMachine.Events() {
                     @Override
