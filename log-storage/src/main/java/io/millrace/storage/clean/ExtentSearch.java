@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * its rows. But new files are mostly rewritten in their order. For those the search remembers where the rows of each
  * partition began, so its cost follows the size of the files and not that of the shard. Owned by one thread.
  *
- * <p>The remembered offsets are a hint: a compaction writes rows below them. A search that finds nothing is therefore
- * repeated without them.
+ * <p>That assumes that file numbers rise with the offsets, which a compaction breaks. A search that finds nothing is
+ * therefore repeated over all rows.
  */
 final class ExtentSearch {
     /** By partition, an offset below which no row was in an ordinary file from {@link #firstFile} on. */
@@ -34,19 +34,21 @@ final class ExtentSearch {
      */
     List<ExtentRow> find(Rows rows, Set<Integer> files, @Nullable ExtentRow behind, int limit, long maxBytes) {
         if (Collections.min(files) < firstFile || ShardLog.isMoved(Collections.max(files))) {
-            return new Scan(files, limit, maxBytes, new TreeMap<>(Integer::compareUnsigned)).run(rows, behind);
+            return new Scan(files, limit, maxBytes, new TreeMap<>(Integer::compareUnsigned), Integer.MAX_VALUE)
+                    .run(rows, behind);
         }
         firstFile = Collections.min(files);
-        List<ExtentRow> found = new Scan(files, limit, maxBytes, starts).run(rows, behind);
+        List<ExtentRow> found = new Scan(files, limit, maxBytes, starts, Collections.max(files)).run(rows, behind);
         if (found.isEmpty() && behind == null) {
             starts.clear();
-            return new Scan(files, limit, maxBytes, starts).run(rows, null);
+            return new Scan(files, limit, maxBytes, starts, Integer.MAX_VALUE).run(rows, null);
         }
         return found;
     }
 
     private final class Scan {
         private final Set<Integer> files;
+        private final int lastFile;
         private final int limit;
         private final long maxBytes;
         private final NavigableMap<Integer, Long> hints;
@@ -58,7 +60,9 @@ final class ExtentSearch {
 
         private boolean isStartFinal;
 
-        Scan(Set<Integer> files, int limit, long maxBytes, NavigableMap<Integer, Long> hints) {
+        /** @param lastFile the scan leaves a partition at its first row in a later ordinary file */
+        Scan(Set<Integer> files, int limit, long maxBytes, NavigableMap<Integer, Long> hints, int lastFile) {
+            this.lastFile = lastFile;
             this.files = files;
             this.limit = limit;
             this.maxBytes = maxBytes;
@@ -97,7 +101,7 @@ final class ExtentSearch {
                 found.add(row);
                 bytes += row.liveBytes();
             }
-            return hasRoom();
+            return hasRoom() && (row.file() <= lastFile || ShardLog.isMoved(row.file()));
         }
 
         private boolean hasRoom() {

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,7 +46,7 @@ import org.slf4j.LoggerFactory;
  * <p>An extent that is damaged or unreadable is not moved, and its file is kept. A copy would get a valid checksum and
  * hide the damage. The other extents of the file are moved. The rewriter retries such a file after the next start.
  *
- * <p>Memory: the rows of {@link #MAX_EXTENTS} extents, the largest extent, and buffers of 9 MiB. One thread at a time
+ * <p>Memory: the rows of {@link #MAX_EXTENTS} extents, the largest extent, and buffers of 8 MiB. One thread at a time
  * calls {@link #rewrite}; any thread may read the metrics.
  */
 public final class Rewriter {
@@ -57,7 +58,7 @@ public final class Rewriter {
     /** Upper estimate for the frame headers, the file header and the footer. */
     private static final long OVERHEAD_BYTES = MAX_EXTENTS * 128L + (64 << 10);
 
-    private static final int PRELOAD_STEP_BYTES = 16 << 20;
+    private static final int PRELOAD_STEP_BYTES = 4 << 20;
 
     private final ShardLog log;
     private final PartitionIndex index;
@@ -65,7 +66,9 @@ public final class Rewriter {
     private final Relocation relocation;
     private final DeadBytes dead;
     private final Regrouping regrouping;
-    private final ExtentSearch search = new ExtentSearch();
+    private final ExtentSearch dyingSearch = new ExtentSearch();
+    private final ExtentSearch groupSearch = new ExtentSearch();
+    private final Set<Integer> preloaded = new HashSet<>();
     private final Set<Integer> damaged = new HashSet<>();
 
     private volatile long movedBytes;
@@ -117,17 +120,22 @@ public final class Rewriter {
             Set<Integer> dying =
                     RewritePolicy.choose(regrouping.others(candidates), Math.min(log.segmentBytes(), room));
             if (!dying.isEmpty()) {
-                List<ExtentRow> extents = search.find(view, dying, null, MAX_EXTENTS, log.segmentBytes());
+                List<ExtentRow> extents = dyingSearch.find(view, dying, null, MAX_EXTENTS, log.segmentBytes());
                 if (extents.isEmpty()) {
                     leaveEmpty(dying);
                     return false;
                 }
-                return move(pass, dying, extents, pace);
+                // Small writes leave so much padding that their files are mostly dead from the start.
+                boolean isScattered = scattered.stream()
+                                .filter(file -> dying.contains(file.file()))
+                                .count()
+                        == dying.size();
+                Pace chosen = isScattered ? pace.forRegrouping() : pace;
+                preload(scattered, dying, chosen);
+                return move(pass, dying, extents, chosen);
             }
             Set<Integer> group = regrouping.next(candidates, room);
-            if (regrouping.last() == null) {
-                scattered.stream().filter(file -> group.contains(file.file())).forEach(file -> preload(file, pace));
-            }
+            preload(scattered, group, pace.forRegrouping());
             return !group.isEmpty() && regroup(pass, group, pace.forRegrouping());
         }
     }
@@ -135,10 +143,20 @@ public final class Rewriter {
     /** @param erasures {@link DeadBytes#orders} before the view was taken */
     private record Pass(Rows view, List<FileRow> files, long erasures) {}
 
-    /** Reads a scattered file in order. The reads of its extents would load it from the disk page by page. */
+    /** Reads each scattered source once, in order. The reads of its extents would load it from the disk page by page. */
+    private void preload(List<Candidate> scattered, Set<Integer> sources, Pace pace) {
+        preloaded.retainAll(scattered.stream().map(Candidate::file).collect(Collectors.toSet()));
+        for (Candidate file : scattered) {
+            if (sources.contains(file.file()) && file.liveBytes() >= PRELOAD_STEP_BYTES && preloaded.add(file.file())) {
+                preload(file, pace);
+            }
+        }
+    }
+
     private void preload(Candidate file, Pace pace) {
         try {
-            for (int at = 0; at < file.bytes() && pace.take(0); at += PRELOAD_STEP_BYTES) {
+            // The copy takes these bytes from the pace again, and then needs the disk only for its writes.
+            for (int at = 0; at < file.bytes() && pace.take(PRELOAD_STEP_BYTES / 4); at += PRELOAD_STEP_BYTES) {
                 log.preload(new Extent(file.file(), at, (int) Math.min(PRELOAD_STEP_BYTES, file.bytes() - at)));
             }
         } catch (StorageException e) {
@@ -149,7 +167,7 @@ public final class Rewriter {
     /** Moves the next part of a group of scattered files. */
     private boolean regroup(Pass pass, Set<Integer> scattered, Pace pace) {
         ExtentRow last = regrouping.last();
-        List<ExtentRow> extents = search.find(pass.view(), scattered, last, MAX_EXTENTS, log.segmentBytes());
+        List<ExtentRow> extents = groupSearch.find(pass.view(), scattered, last, MAX_EXTENTS, log.segmentBytes());
         if (extents.isEmpty()) {
             regrouping.end();
             if (last == null) {

@@ -3,6 +3,7 @@ package io.millrace.storage.log;
 import io.millrace.storage.Checksums;
 import io.millrace.storage.Extent;
 import io.millrace.storage.SegmentMaintenance.MovedExtents;
+import io.millrace.storage.ShardLog;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.file.FileOps;
 import io.millrace.storage.file.LogFile;
@@ -21,8 +22,8 @@ import java.nio.file.Path;
 final class MovedFile implements MovedExtents {
     private static final int BUFFER_BYTES = 1 << 20;
 
-    /** Maximum payload of a frame with several extents. A read can skip their index rows only within a frame. */
-    private static final int RUN_BYTES = 4 << 20;
+    /** Maximum payload of a frame with several extents: a stripe, and the start of its first extent. */
+    private static final int RUN_BYTES = ShardLog.STRIPE_BYTES + (256 << 10);
 
     private final Path directory;
     private final FileOps fileOps;
@@ -74,7 +75,10 @@ final class MovedFile implements MovedExtents {
         if (length > run.remaining() && run.capacity() < RUN_BYTES) {
             run = ByteBuffer.allocate(RUN_BYTES).put(run.flip());
         }
-        if (run.position() > 0 && (partition != runPartition || length > run.remaining())) {
+        int runEnd = position() + FrameHeader.BYTES + run.position();
+        if (partition != runPartition
+                || length > run.remaining()
+                || ShardLog.stripe(runEnd) != ShardLog.stripe(runEnd + length)) {
             endRun();
         }
         long end = (long) position() + FrameHeader.frameBytes(run.position()) + FrameHeader.frameBytes(length);

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -59,11 +60,13 @@ class ExtentSearchTest {
 
     @Test
     void theCostOfANewFileDoesNotGrowWithTheShard() {
+        List<List<ExtentRow>> files =
+                IntStream.range(0, 30).mapToObj(this::fill).toList();
         for (int file = 0; file < 30; file++) {
-            List<ExtentRow> added = fill(file);
+            List<ExtentRow> added = files.get(file);
 
             assertThat(find(file, null, 1000)).isEqualTo(added);
-            assertThat(visited).isLessThanOrEqualTo(2 * added.size() + PARTITIONS);
+            assertThat(visited).isLessThanOrEqualTo(2 * added.size() + 2 * PARTITIONS);
         }
     }
 

@@ -13,6 +13,8 @@ import io.millrace.replication.clean.Compaction;
 import io.millrace.replication.extent.DamagedExtent;
 import io.millrace.replication.local.LocalReplicatedLog;
 import io.millrace.replication.read.PartitionReader;
+import io.millrace.replication.read.PlannedRead;
+import io.millrace.replication.read.ReadPlan;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.shard.StoredBatches;
 import io.millrace.replication.state.MessageIds;
@@ -24,13 +26,16 @@ import io.millrace.replication.state.Retention;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.Extent;
 import io.millrace.storage.LentBytes;
+import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.ShardLog;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.clean.Pace;
 import io.millrace.storage.file.DiskFiles;
+import io.millrace.storage.index.ExtentRows;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.testing.Seeds;
 import io.millrace.time.Time;
+import java.io.ByteArrayOutputStream;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -38,6 +43,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -77,6 +83,7 @@ class TailReadTest {
         private final ShardRig rig;
         private final SplittableRandom random;
         private final PartitionReader indexed;
+        private final Map<Shard.Revision, ByteBuffer> readEarlier = new HashMap<>();
         private int readsFromMemory;
 
         Model(ShardRig rig, SplittableRandom random) {
@@ -186,12 +193,19 @@ class TailReadTest {
         void compare() {
             for (PartitionId id : ALL) {
                 compareOwner(id);
+                compareRevision(id);
                 for (int i = 0; i < 4; i++) {
                     long offset = stored(rig, id).logEnd() + 1 - random.nextInt(16);
                     int maxBytes = random.nextBoolean() ? ANY : random.nextInt(4_000);
                     Object within = outcome(() -> indexed.read(id, offset, maxBytes, false, Isolation.STORED));
                     assertThat(outcome(() -> rig.shard.readWithin(id, offset, maxBytes, Isolation.STORED)))
                             .isEqualTo(within);
+                    if (within instanceof ReadBatches read && read.batches().hasRemaining()) {
+                        var options = new ReadPlan.Options(Isolation.STORED, true, ANY);
+                        var planned = (PlannedRead) rig.shard.plan(id, offset, maxBytes, options, ByteBuffer::allocate);
+                        PlannedRead.load(List.of(planned));
+                        assertThat(planned.finish()).isEqualTo(read);
+                    }
                     assertThat(outcome(() -> rig.shard.read(id, offset, maxBytes)))
                             .isEqualTo(outcome(() -> indexed.read(id, offset, maxBytes, true, Isolation.STORED)));
                     ReadBatches inMemory = rig.shard.readInMemory(id, offset, maxBytes, ANY, Isolation.STORED);
@@ -200,6 +214,24 @@ class TailReadTest {
                         readsFromMemory += inMemory.batches().hasRemaining() ? 1 : 0;
                     }
                 }
+            }
+        }
+
+        /** A read ahead relies on this: within a revision, no erasure or compaction changes a batch. */
+        private void compareRevision(PartitionId id) {
+            ByteArrayOutputStream all = new ByteArrayOutputStream();
+            try (PartitionIndex.View view = rig.index.view()) {
+                ExtentRows.scan(view, stored(rig, id).handle(), 0, row -> {
+                    ByteBuffer bytes = ByteBuffer.allocate(row.length());
+                    rig.shardLog.read(row.extent(), 0, bytes);
+                    all.writeBytes(bytes.array());
+                    return true;
+                });
+            }
+            ByteBuffer now = ByteBuffer.wrap(all.toByteArray());
+            ByteBuffer before = readEarlier.put(rig.shard.revision(id), now);
+            if (before != null) {
+                assertThat(now.slice(0, Math.min(now.limit(), before.limit()))).isEqualTo(before);
             }
         }
 

@@ -11,8 +11,8 @@ import java.util.function.IntConsumer;
 
 /** Reads several partitions together, into pooled buffers. Closing it discards what was not flushed. Not thread safe. */
 final class JointRead implements AutoCloseable {
-    /** Bounds the heap for the rows of the extents, to about 8 MB and those of one more partition. */
-    private static final int MAX_EXTENTS = 50_000;
+    /** Bounds the heap for the rows of the extents, to about 3 MB and those of one more partition. */
+    private static final int MAX_EXTENTS = 20_000;
 
     /** Verified batches, and the lease of their buffer, which the receiver must close. */
     record Result(ReadBatches read, BufferPool.Lease lease) {}

@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 public final class ReadAhead {
     static final Duration KEEP = Duration.ofSeconds(2);
 
-    /** Maximum number of announced reads in the broker, of about 200 bytes each. */
-    private static final int MAX_READS = 16_384;
+    /** Maximum number of reads that were announced within {@link #KEEP}. Each takes up to 200 bytes. */
+    private static final int MAX_READS = 32_768;
 
     private static final int LARGE_BYTES = 768 << 10;
 
@@ -57,6 +57,7 @@ public final class ReadAhead {
     private final Executor storage;
     private final ScheduledExecutorService timers;
     private final ConcurrentMap<Key, Task> announced = new ConcurrentHashMap<>();
+    private final LongAdder keptReads = new LongAdder();
     private final LongAdder servedBytes = new LongAdder();
 
     ReadAhead(Admission admission, BufferPool pool, Executor storage, ScheduledExecutorService timers) {
@@ -73,7 +74,7 @@ public final class ReadAhead {
 
     /** @param executes whether to begin the reads. Large ones run in parallel, and the others of a shard together */
     void announce(Caller caller, ReadPlan.Options options, List<Next> reads, boolean executes) {
-        if (announced.size() + reads.size() > MAX_READS) {
+        if (keptReads.sum() + reads.size() > MAX_READS) {
             return;
         }
         List<List<Next>> groups = new ArrayList<>();
@@ -90,9 +91,13 @@ public final class ReadAhead {
             }
         }
         groups.addAll(small.values());
+        // Beyond this share of the lane, reads ahead would make the responses of other clients smaller.
+        long needed = reads.stream().mapToLong(Next::expectedBytes).sum();
+        boolean hasRoom = admission.usedBytes(Lane.READ) + needed <= admission.limitBytes(Lane.READ) / 3;
         for (List<Next> together : groups) {
             int bytes = together.stream().mapToInt(Next::expectedBytes).sum();
-            new Task(options, together, executes ? admission.trySpare(caller, Lane.READ, bytes) : null).start();
+            new Task(options, together, executes && hasRoom ? admission.trySpare(caller, Lane.READ, bytes) : null)
+                    .start();
         }
     }
 
@@ -150,12 +155,13 @@ public final class ReadAhead {
         }
 
         void start() {
+            keptReads.add(reads.size());
             reads.forEach(next -> announced.put(key(next), this));
             try {
-                var unused = timers.schedule(this::expire, KEEP.toNanos(), TimeUnit.NANOSECONDS);
                 if (grant != null) {
                     storage.execute(this::run);
                 }
+                var unused = timers.schedule(this::expire, KEEP.toNanos(), TimeUnit.NANOSECONDS);
             } catch (RejectedExecutionException e) {
                 expire();
             }
@@ -225,6 +231,7 @@ public final class ReadAhead {
         }
 
         private void expire() {
+            keptReads.add(-reads.size());
             reads.forEach(next -> announced.remove(key(next), this));
             if (isClaimed.compareAndSet(false, true)) {
                 ended.complete(null);

@@ -251,11 +251,11 @@ public final class PartitionReader {
             return new Snapshot(rows, starts.offered(partition, rows), resource);
         }
 
-        SelectedExtents selectSkipping(ReadRequest request, int maxScatteredBytes, Predicate<ExtentRow> isUseful) {
+        SelectedExtents selectSkipping(ReadRequest request, int maxScatteredBytes, Predicate<ExtentRow> isAllowed) {
             return select(
                     request,
                     maxScatteredBytes,
-                    selection -> selection.addSkipping(rows, partition.handle(), request.offset(), isUseful));
+                    selection -> selection.addSkipping(rows, partition.handle(), request.offset(), isAllowed, cursors));
         }
 
         private SelectedExtents select(ReadRequest request, int maxScatteredBytes, Consumer<Selection> scan) {

@@ -129,14 +129,16 @@ public final class PlannedRead implements ReadPlan {
                 if (target.position() == 0) {
                     throw e;
                 }
-                hasMetDamage = true;
+                metDamage(row);
                 break;
             }
             if (end.position() > begin.position()) {
                 next = end.offset();
             }
             if (!reader.isEnd(end)) {
-                hasMetDamage = isWhole;
+                if (isWhole) {
+                    metDamage(row);
+                }
                 sources.cursors().remember(row, end);
                 break;
             }
@@ -145,6 +147,11 @@ public final class PlannedRead implements ReadPlan {
             }
         }
         return selected.result(target.flip(), next);
+    }
+
+    private void metDamage(ExtentRow row) {
+        hasMetDamage = true;
+        selected.sources().cursors().irregular(row.file());
     }
 
     private @Nullable ExtentReader reader(ExtentRow row) {

@@ -1,5 +1,6 @@
 package io.millrace.replication.read;
 
+import io.millrace.replication.extent.ReadCursors;
 import io.millrace.storage.Extent;
 import io.millrace.storage.Rows;
 import io.millrace.storage.ShardLog;
@@ -65,17 +66,17 @@ final class Selection {
      * in it is current. If the batches continue the offsets up to the row's last one, they are those of the skipped rows.
      * Anything else between them, such as a frame header, looks like damage.
      *
-     * @param isUseful tests the first extent. If that fails, no others are taken
+     * @param isAllowed the selection ends before an extent that fails this test, or after it if that is the first one
+     * @param cursors knows the files in which a guess was wrong
      */
-    void addSkipping(Rows rows, int partition, long offset, Predicate<ExtentRow> isUseful) {
-        ExtentRows.scan(
-                rows,
-                partition,
-                offset,
-                row -> add(row) && !isAtLongRun() && (extents.size() > 1 || isUseful.test(row)));
+    void addSkipping(Rows rows, int partition, long offset, Predicate<ExtentRow> isAllowed, ReadCursors cursors) {
+        ExtentRows.scan(rows, partition, offset, row -> {
+            boolean allowed = isAllowed.test(row);
+            return (allowed || extents.isEmpty()) && add(row) && allowed && !isAtLongRun();
+        });
         for (int seen = 0; !isComplete && extents.size() > seen && isAtLongRun(); ) {
             FileRow file = FileRows.get(rows, last().file());
-            if (file != null && file.liveBytes() == file.movedBytes()) {
+            if (file != null && file.liveBytes() == file.movedBytes() && !cursors.isIrregular(file.file())) {
                 skipRun(rows);
             }
             seen = extents.size();
@@ -100,6 +101,7 @@ final class Selection {
             if (row != null
                     && row.file() == from.file()
                     && row.position() > reached.position()
+                    && ShardLog.stripe(endOf(row)) == ShardLog.stripe(endOf(from))
                     && endOf(row) - endOf(from) <= maxBytes - bytes) {
                 reached = row;
             } else {
