@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.millrace.broker.FetchCall;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.fixture.UniqueName;
 import io.millrace.client.Access;
 import io.millrace.client.Consumer;
@@ -108,6 +109,50 @@ final class FetchSessionsTest {
 
     @Test
     void aPartitionJoinsTheWaitingSessionOfTheJavaClient(@Shared TestBroker broker, @UniqueName String name) {
+        broker.createTopic(name, 2);
+        TopicPartition joining = new TopicPartition(name, 1);
+        // A poll ends before the wait of the session.
+        ConsumerConfig config =
+                ConsumerConfig.builder().maxWait(Duration.ofMinutes(1)).build();
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.port("grpc"));
+                Consumer consumer = client.newConsumer(config)) {
+            consumer.assign(name);
+            append(broker, name, 1, 10);
+            assertNext(consumer, joining, 0);
+            consumer.pause(List.of(joining));
+            append(broker, name, 0, 10);
+            assertNext(consumer, new TopicPartition(name, 0), 0);
+
+            consumer.resume(List.of(joining));
+            append(broker, name, 1, 10);
+            assertNext(consumer, joining, 1);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {64 << 10, 4 << 20})
+    void idleBrokersLeaveRoomInASmallPrefetchBuffer(int bytes, @Shared TestCluster cluster, @UniqueName String name) {
+        TopicDescription topic = cluster.createTopic(1, name, 6);
+        ConsumerConfig config = ConsumerConfig.builder()
+                .prefetchBytes(bytes)
+                .maxWait(Duration.ofMillis(100))
+                .build();
+        try (MillraceClient client =
+                        Millrace.connect("127.0.0.1:" + cluster.broker(1).port("grpc"));
+                Consumer consumer = client.newConsumer(config)) {
+            consumer.assign(name);
+            for (int number = 0; number < 6; number++) {
+                TopicPartition partition = new TopicPartition(name, number);
+                append(cluster.broker(cluster.leader(1, topic, number)), name, number, 10);
+                assertNext(consumer, partition, 0);
+                consumer.seek(partition, 0);
+                assertNext(consumer, partition, 0);
+            }
+        }
+    }
+
+    @Test
+    void aSessionOfTheJavaClientFollowsSeeksAndLargeBatches(@Shared TestBroker broker, @UniqueName String name) {
         broker.createTopic(name, 200);
         try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.port("grpc"));
                 Consumer consumer = client.newConsumer()) {

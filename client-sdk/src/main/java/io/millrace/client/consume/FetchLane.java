@@ -26,7 +26,7 @@ final class FetchLane {
     private long closedNumber;
 
     /**
-     * A pending request and the maximum size of its response.
+     * A pending request and the space that is reserved for its response.
      *
      * @param waits its partitions are at their end, so the broker responds only when new records arrive
      */

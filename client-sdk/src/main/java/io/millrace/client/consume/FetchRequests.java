@@ -93,19 +93,15 @@ final class FetchRequests {
                 (each.isCaughtUp() ? caughtUp : behind).add(each);
             }
         }
-        Map<FetchLane, List<PartitionFetch>> waiting = byLane(caughtUp, now);
-        // A backlog would take all the space. Waiting requests come first, unless they could do the same.
-        boolean waitsFirst =
-                settings.prefetchBytes() >= settings.fetchBytes() + (long) lanes.size() * MAX_WAITING * CAUGHT_UP_BYTES;
-        if (waitsFirst) {
-            waiting.forEach((lane, parts) -> askCaughtUp(lane, parts, now));
+        // Both kinds of requests need the same room, so neither can keep it from the other. A waiting request reserves
+        // none, because it would hold it for as long as its partitions are idle.
+        boolean hasRoom = prefetched.hasRoom(settings.fetchBytes());
+        if (hasRoom || prefetched.isDrained()) {
+            byLane(caughtUp, now).forEach((lane, parts) -> askCaughtUp(lane, parts, now));
         }
-        if (prefetched.hasRoom(settings.fetchBytes() / 2)) {
+        if (hasRoom) {
             behind.sort(PartitionFetch.longestWaitingFirst());
             byLane(behind, now).forEach((lane, parts) -> askBehind(lane, parts, now));
-        }
-        if (!waitsFirst) {
-            waiting.forEach((lane, parts) -> askCaughtUp(lane, parts, now));
         }
     }
 
@@ -126,7 +122,7 @@ final class FetchRequests {
     private void askCaughtUp(FetchLane lane, List<PartitionFetch> parts, long now) {
         if (lane.session().isOpen() && lane.session().isInFlight()) {
             lane.endSessionWait();
-        } else if (lane.waiting() < MAX_WAITING && prefetched.reserve(CAUGHT_UP_BYTES)) {
+        } else if (lane.waiting() < MAX_WAITING) {
             send(lane, parts, CAUGHT_UP_BYTES, CAUGHT_UP_BYTES, Purpose.WAIT, now);
         }
     }
@@ -145,7 +141,7 @@ final class FetchRequests {
         }
     }
 
-    /** Sends a request for whose response there is reserved space. */
+    /** Sends a request. Unless it waits for new records, the space for its response is reserved. */
     private void send(
             FetchLane lane, List<PartitionFetch> parts, int partBytes, int maxBytes, Purpose purpose, long now) {
         long waitNanos = purpose == Purpose.PROBE ? 0 : settings.maxWaitNanos();
@@ -156,6 +152,7 @@ final class FetchRequests {
                 .setRack(settings.rack())
                 .setIsolation(settings.readCommitted() ? Isolation.READ_COMMITTED : Isolation.READ_UNCOMMITTED);
         boolean waits = purpose == Purpose.WAIT;
+        int reservedBytes = waits ? 0 : maxBytes;
         boolean isOfSession = waits && !cluster.isForwarded() && !lane.session().isInFlight();
         List<FetchLane.Part> asked = isOfSession
                 ? lane.session().fill(request, parts, each -> part(each, partBytes))
@@ -164,10 +161,10 @@ final class FetchRequests {
         try {
             lane.send(
                     request,
-                    new FetchLane.Asked(asked, maxBytes, now, waits, isOfSession),
+                    new FetchLane.Asked(asked, reservedBytes, now, waits, isOfSession),
                     number -> streams.open(lane, number));
         } catch (FaultException e) {
-            prefetched.release(maxBytes);
+            prefetched.release(reservedBytes);
             onUnreachable(lane, parts, e.fault(), now);
         }
     }
@@ -224,14 +221,16 @@ final class FetchRequests {
     }
 
     /**
-     * Returns whether another broker is known to lead a partition of the oldest request. Also requests a refresh of the
-     * leaders.
+     * Returns whether another broker is known to lead a partition that the oldest request reads from its leader. Also
+     * requests a refresh of the leaders.
      */
     private boolean isDeposed(FetchLane lane) {
         boolean deposed = false;
         for (FetchLane.Part part : lane.oldest()) {
             PartitionId id = part.partition().id();
-            deposed |= cluster.leader(id.topic(), id.partition()) != null && !lane.leads(cluster, id);
+            deposed |= !lane.broker().equals(part.partition().follower())
+                    && cluster.leader(id.topic(), id.partition()) != null
+                    && !lane.leads(cluster, id);
             cluster.onSilent(id.topic(), lane.broker());
         }
         return deposed;

@@ -4,19 +4,26 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetched chunks that are not delivered yet, in order of arrival. The limit in bytes includes the maximum size of
+ * Fetched chunks that are not delivered yet, in order of arrival. The limit in bytes includes the space reserved for
  * pending responses. Owned by its {@link FetchSession}, and guarded by that session's lock.
  */
 final class Prefetched {
     private final long mostBytes;
     private final ArrayDeque<FetchedChunk> chunks = new ArrayDeque<>();
-    private long heldBytes;
+    private long chunkBytes;
+    private long reservedBytes;
 
     Prefetched(long mostBytes) {
         this.mostBytes = mostBytes;
     }
 
+    /** Returns whether all fetched records have been delivered. */
+    boolean isDrained() {
+        return chunkBytes <= 0;
+    }
+
     boolean hasRoom(int bytes) {
+        long heldBytes = chunkBytes + reservedBytes;
         return heldBytes <= 0 || heldBytes + bytes <= mostBytes;
     }
 
@@ -25,17 +32,17 @@ final class Prefetched {
         if (!hasRoom(bytes)) {
             return false;
         }
-        heldBytes += bytes;
+        reservedBytes += bytes;
         return true;
     }
 
     /** Releases the space of a response that has arrived or is lost. */
     void release(int bytes) {
-        heldBytes -= bytes;
+        reservedBytes -= bytes;
     }
 
     void add(FetchedChunk chunk) {
-        heldBytes += chunk.bytes();
+        chunkBytes += chunk.bytes();
         chunks.addLast(chunk);
     }
 
@@ -47,7 +54,7 @@ final class Prefetched {
 
     /** Called when the chunk is not in use any more. */
     void drop(FetchedChunk chunk) {
-        heldBytes -= chunk.bytes();
+        chunkBytes -= chunk.bytes();
         chunk.drop();
     }
 
