@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class RemoteReading implements Reading {
     private final int broker;
     private final FetchRequest request;
+    private final PartRotation rotation;
     private final int maxBytes;
     private final @Nullable Origin origin = Origin.current();
     private final Forwarding forwarding;
@@ -47,7 +48,8 @@ final class RemoteReading implements Reading {
 
     RemoteReading(int broker, FetchRequest request, int maxBytes, Forwarding forwarding) {
         this.broker = broker;
-        this.request = request;
+        this.rotation = PartRotation.of(request);
+        this.request = rotation.apply(request);
         this.maxBytes = maxBytes;
         this.forwarding = forwarding;
         this.outcomes = forwarding.outcomes();
@@ -226,7 +228,7 @@ final class RemoteReading implements Reading {
         @Override
         public void onMessage(FetchResponse response) {
             traffic.responseReceived(response);
-            answer.complete(plain(response));
+            answer.complete(plain(rotation.revert(response)));
         }
 
         @Override
