@@ -8,6 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.PreferredLeaders;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
@@ -19,6 +22,7 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.error.FaultException;
 import io.millrace.replication.apply.ShardMachine;
 import io.millrace.replication.shard.Shard;
 import io.millrace.testing.FullStage;
@@ -32,6 +36,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -41,6 +46,7 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -50,7 +56,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reads from a follower in the client's rack. Each broker has a rack of its own. */
+/**
+ * Reads from a follower in the client's rack. Each broker has a rack of its own. An overloaded machine can cause an
+ * election at any time, so the waits restore the preferred leaders.
+ */
 @FullStage
 @Timeout(180)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -68,6 +77,7 @@ final class FollowerReadsTest {
 
     private final TopicDescription topic;
     private final String name;
+    private final int shard;
     private final TestBroker leader;
     private final TestBroker follower;
     private final String rack;
@@ -97,28 +107,44 @@ final class FollowerReadsTest {
         PreferredLeaders.elect(cluster);
         this.name = name;
         topic = cluster.createTopic(1, name, 1);
-        leader = cluster.broker(cluster.leader(1, topic, 0));
+        shard = new Reassigner(cluster.broker(1)).shardOf(name, 0);
+        leader = cluster.broker(preferredLeader(shard));
         follower = cluster.broker(leader.id() % 3 + 1);
         rack = "rack-" + follower.id();
-        append(leader, name, 0, 10);
-        await().atMost(PATIENCE)
-                .until(() -> fetch(leader, rack, 0).preferredReadReplica() == follower.id()
-                        && hasRecords(fetch(follower, rack, 0)));
+        appendRecord();
+        withPreferredLeaders(() -> {
+            assertThat(fetch(leader, rack, 0).preferredReadReplica()).isEqualTo(follower.id());
+            assertThat(hasRecords(fetch(follower, rack, 0))).isTrue();
+        });
     }
 
     @Test
     void onlyAClientInTheRackOfAFollowerReadsThere() {
         for (String other : List.of("", "elsewhere", "rack-" + leader.id())) {
-            assertThat(hasRecords(fetch(leader, other, 0))).isTrue();
-            assertThat(error(fetch(follower, other, 0))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+            withPreferredLeaders(() -> {
+                assertThat(hasRecords(fetch(leader, other, 0))).isTrue();
+                assertThat(error(fetch(follower, other, 0))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+            });
         }
     }
 
     @Test
-    void theLeaderServesAClientThatReturns() throws IOException {
-        try (GroupConnection connection = new GroupConnection(new KafkaBroker(leader))) {
-            await().atMost(PATIENCE).until(() -> fetch(connection, rack, 0).preferredReadReplica() == follower.id());
-            assertThat(hasRecords(fetch(connection, rack, 0))).isTrue();
+    void theLeaderServesAClientThatReturns() {
+        withPreferredLeaders(() -> {
+            try (GroupConnection connection = new GroupConnection(new KafkaBroker(leader))) {
+                assertThat(fetch(connection, rack, 0).preferredReadReplica()).isEqualTo(follower.id());
+                assertThat(hasRecords(fetch(connection, rack, 0))).isTrue();
+            }
+        });
+    }
+
+    @Test
+    void onlyARepeatedErrorNamesTheLeader() throws IOException {
+        try (GroupConnection connection = new GroupConnection(new KafkaBroker(follower))) {
+            assertThat(fetch(connection, rack, 2).preferredReadReplica()).isEqualTo(-1);
+            withPreferredLeaders(() -> assertThat(fetch(connection, rack, 2))
+                    .returns(Errors.NOT_LEADER_OR_FOLLOWER, FollowerReadsTest::error)
+                    .returns(leader.id(), PartitionData::preferredReadReplica));
         }
     }
 
@@ -126,13 +152,12 @@ final class FollowerReadsTest {
     @Order(Integer.MAX_VALUE)
     void aFollowerThatLagsSendsItsClientsToTheLeader() {
         whileApplyIsBlocked(follower, () -> {
-            append(leader, name, 0, 10);
+            appendRecord();
             assertThat(hasRecords(fetch(follower, rack, 1))).isFalse();
-            assertThat(fetch(follower, rack, 2))
-                    .returns(Errors.NOT_LEADER_OR_FOLLOWER, FollowerReadsTest::error)
-                    .returns(leader.id(), PartitionData::preferredReadReplica);
+            assertThat(error(fetch(follower, rack, 2))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+
             await().atMost(PATIENCE).until(() -> error(fetch(follower, rack, 0)) == Errors.NOT_LEADER_OR_FOLLOWER);
-            await().atMost(PATIENCE).until(() -> hasRecords(fetch(leader, rack, 0)));
+            await().atMost(PATIENCE).until(() -> hasRecords(fetch(currentLeader(), rack, 0)));
         });
         await().atMost(PATIENCE).until(() -> hasRecords(fetch(follower, rack, 1)));
     }
@@ -140,11 +165,23 @@ final class FollowerReadsTest {
     @Test
     @Order(Integer.MAX_VALUE)
     void aLeaderThatAppliesAfterItsFollowerResetsNoOffset() {
-        await().atMost(PATIENCE).until(() -> error(fetch(leader, rack, 2)) == Errors.OFFSET_OUT_OF_RANGE);
+        withPreferredLeaders(() -> assertThat(fetch(leader, rack, 2))
+                .returns(Errors.OFFSET_OUT_OF_RANGE, FollowerReadsTest::error)
+                .returns(1L, PartitionData::highWatermark));
         whileApplyIsBlocked(leader, () -> {
-            var unused = CompletableFuture.runAsync(() -> append(leader, name, 0, 10));
+            var unused = CompletableFuture.runAsync(this::appendRecord);
             await().atMost(PATIENCE).until(() -> hasRecords(fetch(follower, rack, 1)));
+
             assertThat(error(fetch(leader, rack, 2))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+            Core core = leader.broker.core();
+            assertThatThrownBy(() -> core.fetches()
+                            .find(
+                                    Caller.BROKER,
+                                    core.partitions().place(Caller.BROKER, null, name, 0),
+                                    new Fetches.StartPoint.AtOffset(2)))
+                    .isInstanceOfSatisfying(
+                            FaultException.class,
+                            e -> assertThat(e.fault().code().isRetryable()).isTrue());
         });
     }
 
@@ -163,7 +200,7 @@ final class FollowerReadsTest {
                     .isFalse();
             producer.abortTransaction();
             await().atMost(PATIENCE).until(() -> fetch(follower, rack, 1).lastStableOffset() == 3);
-            append(leader, name, 0, 10);
+            appendRecord();
 
             consumer.assign(List.of(new org.apache.kafka.common.TopicPartition(name, 0)));
             untilTheFollowerServes(() -> {
@@ -188,7 +225,7 @@ final class FollowerReadsTest {
 
             int third = follower.id() % 3 + 1;
             int target = cluster.describe(1).getShardsList().stream()
-                    .filter(shard -> shard.getId() != 0 && shard.getLeader() == third)
+                    .filter(other -> other.getId() != 0 && preferredLeader(other.getId()) == third)
                     .findAny()
                     .orElseThrow()
                     .getId();
@@ -200,9 +237,41 @@ final class FollowerReadsTest {
         }
     }
 
+    private static void withPreferredLeaders(ThrowingRunnable assertions) {
+        await().atMost(PATIENCE).pollInSameThread().untilAsserted(() -> {
+            PreferredLeaders.elect(cluster);
+            assertions.run();
+        });
+    }
+
+    private static int preferredLeader(int shard) {
+        var shards = cluster.broker(1).broker.core().partitions().image().shards();
+        return Objects.requireNonNull(shards.get(shard)).replicas().get(0);
+    }
+
+    private TestBroker currentLeader() {
+        return await().atMost(PATIENCE)
+                .pollDelay(Duration.ZERO)
+                .until(
+                        () -> cluster.brokers().stream()
+                                .filter(broker -> replica(broker).leadership().leading())
+                                .findAny(),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
+    private Shard replica(TestBroker broker) {
+        return Objects.requireNonNull(broker.broker.core().partitions().replica(shard));
+    }
+
+    private void appendRecord() {
+        append(currentLeader(), name, 0, 10);
+    }
+
     private void untilTheFollowerServes(Runnable read) {
         double before = follower.metric(SERVED);
         await().atMost(PATIENCE).pollInSameThread().until(() -> {
+            PreferredLeaders.elect(cluster);
             read.run();
             return follower.metric(SERVED) > before;
         });
@@ -210,9 +279,7 @@ final class FollowerReadsTest {
 
     private void whileApplyIsBlocked(TestBroker broker, Runnable action) {
         isDisturbed = true;
-        Shard shard = Objects.requireNonNull(
-                broker.broker.core().partitions().replica(new Reassigner(leader).shardOf(name, 0)));
-        ((ShardMachine) shard.machine()).amend(rows -> action.run());
+        ((ShardMachine) replica(broker).machine()).amend(rows -> action.run());
     }
 
     private PartitionData fetch(TestBroker broker, String clientRack, long offset) {

@@ -25,11 +25,6 @@ public interface ReplicatedLog<R> extends AutoCloseable {
 
     Leadership leadership();
 
-    /** Returns the highest index that followers may have applied; -1 if the log has no followers. */
-    default long committedIndex() {
-        return -1;
-    }
-
     /** Returns the first index in this replica's log. */
     long firstIndex();
 

@@ -59,6 +59,7 @@ public record Erasures(
         MetadataShard metadata,
         ShardCommands commands,
         BackupErasures backups,
+        boolean hasFollowerReads,
         InstantSource wallClock,
         LongSupplier nanos) {
 
@@ -296,8 +297,7 @@ public record Erasures(
                 othersDone = isAnyAtWork ? -1 : othersDone < 0 ? now - begun : othersDone;
                 boolean isAbsentForLong = othersDone >= 0 && now - begun - othersDone >= ABSENT.toNanos();
                 // A broker that is no longer a replica is not queried, but serves reads until its lease ends.
-                boolean haveLeasesEnded =
-                        metadata.image().isStandalone() || now - begun >= ReadLeases.DURATION.toNanos();
+                boolean haveLeasesEnded = !hasFollowerReads || now - begun >= ReadLeases.DURATION.toNanos();
                 if ((missing.isEmpty() && haveLeasesEnded) || isAbsentForLong || now - begun >= LONGEST.toNanos()) {
                     return receipt(seats, missing);
                 }

@@ -33,6 +33,7 @@ public final class Fetches {
     volatile @Nullable ReadLeases leases;
 
     private final ReadResources resources;
+    private final ReadBarriers barriers;
     private final FetchStats stats = new FetchStats();
 
     /** Receives a notification for each answer that was read. Must not block or throw. */
@@ -49,6 +50,7 @@ public final class Fetches {
         this.groups = groups;
         this.nanos = nanos;
         this.resources = resources;
+        this.barriers = new ReadBarriers(nanos);
         this.executor = resources.readers();
         this.timers = resources.timers();
         this.listener = listener;
@@ -87,12 +89,13 @@ public final class Fetches {
     }
 
     /**
-     * Returns a status whose log end no client has passed. A follower can apply and serve an entry before its leader does.
-     * Faults: as {@link Place#status}; SHARD_UNAVAILABLE while that may be the case.
+     * Returns a status whose log end no client had passed at a time, even at a follower. It may block for a second.
+     * Faults: as {@link Place#status}; SHARD_UNAVAILABLE if that cannot be confirmed.
      */
-    public PartitionStatus newestStatus(Place place) {
-        if (hasFollowerReads() && !place.shard().hasAppliedCommitted()) {
-            throw Faults.unavailable(place.resource(), "The broker has not applied the newest records yet. Try again.");
+    public PartitionStatus newestStatus(Place place, long sinceNanos) {
+        if (hasFollowerReads() && !barriers.confirm(place.shard(), sinceNanos)) {
+            throw Faults.unavailable(
+                    place.resource(), "The broker cannot confirm that it has the newest records. Try again.");
         }
         return place.status();
     }
@@ -142,6 +145,9 @@ public final class Fetches {
                     : new FoundOffset(found.offset(), found.timestampMillis(), found.leaderEpoch(), status);
         }
         if (point instanceof StartPoint.AtOffset at) {
+            if (at.offset() > status.logEnd()) {
+                status = newestStatus(place, nanos.getAsLong());
+            }
             if (at.offset() < status.logStart() || at.offset() > status.logEnd()) {
                 throw OffsetRange.fault(place, at.offset(), status).asException();
             }

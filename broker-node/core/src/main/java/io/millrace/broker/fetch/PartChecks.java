@@ -81,7 +81,7 @@ record PartChecks(Fetches fetches, Caller caller, Isolation isolation, String ra
         if (leases == null
                 || rack.isEmpty()
                 || leases.isOwnRack(rack)
-                || !redirects.allows(place.id(), fetches.nanos.getAsLong())) {
+                || !redirects.onRead(place.id(), fetches.nanos.getAsLong())) {
             return null;
         }
         List<BrokerEntry> near = leases.followersIn(rack, place.shard().id());
@@ -152,14 +152,14 @@ record PartChecks(Fetches fetches, Caller caller, Isolation isolation, String ra
 
     /** Returns the status of a part that is not read. It uses the index only to report an offset out of range. */
     @Nullable
-    PartitionStatus unreadStatus(FetchQuery.Part part, Place place, boolean mayBlock) {
+    PartitionStatus unreadStatus(FetchQuery.Part part, Place place, boolean mayBlock, long sinceNanos) {
         PartitionStatus known = place.shard().partitionInMemory(place.id());
         Partition stored = known == null ? place.shard().table().get(place.id()) : null;
         PartitionStatus status = stored == null ? known : PartitionTable.status(stored);
         if (status != null && isWithin(part, status)) {
             return status;
         }
-        return mayBlock ? checkedStatus(part, place) : null;
+        return mayBlock ? checkedStatus(part, place, sinceNanos) : null;
     }
 
     /** A consumer that has read a batch of the partition's newest epoch has the same log up to there. */
@@ -190,10 +190,11 @@ record PartChecks(Fetches fetches, Caller caller, Isolation isolation, String ra
         return part.offset() >= status.logStart() && part.offset() <= status.logEnd();
     }
 
-    PartitionStatus checkedStatus(FetchQuery.Part part, Place place) {
+    /** @param sinceNanos a time at which the request had arrived */
+    PartitionStatus checkedStatus(FetchQuery.Part part, Place place, long sinceNanos) {
         PartitionStatus status = place.status();
         if (part.offset() > status.logEnd()) {
-            status = fetches.newestStatus(place);
+            status = fetches.newestStatus(place, sinceNanos);
         }
         FetchQuery.Fence fence = part.fence();
         if (fence != null) {

@@ -179,7 +179,8 @@ public final class PendingFetch {
     }
 
     private void checkFully() {
-        if (hasEnough(activeParts(), checks::checkedStatus)) {
+        long now = fetches.nanos.getAsLong();
+        if (hasEnough(activeParts(), (part, place) -> checks.checkedStatus(part, place, now))) {
             endWait();
         }
     }

@@ -52,6 +52,7 @@ final class QueryReader {
     private final FetchQuery query;
     private final int allowedBytes;
     private final int limit;
+    private final long startNanos;
     private final ResponseBuffers buffers;
     private final BooleanSupplier isAbandoned;
     private final FetchAnswer[] answers;
@@ -90,6 +91,7 @@ final class QueryReader {
         this.resources = fetches.resources();
         this.checks = checks;
         this.query = query;
+        this.startNanos = fetches.nanos.getAsLong();
         this.allowedBytes = allowedBytes;
         this.limit = Math.min(query.maxBytes(), allowedBytes);
         this.buffers = buffers;
@@ -182,8 +184,8 @@ final class QueryReader {
                 Place place = checks.place(part);
                 followed = checks.isFollower(place) ? place : null;
                 status = index >= served
-                        ? checks.unreadStatus(part, place, mayBlock)
-                        : mayBlock ? checks.checkedStatus(part, place) : checks.statusInMemory(part, place);
+                        ? checks.unreadStatus(part, place, mayBlock, startNanos)
+                        : mayBlock ? checks.checkedStatus(part, place, startNanos) : checks.statusInMemory(part, place);
                 if (status == null) {
                     return false;
                 }

@@ -144,6 +144,8 @@ record FetchResponses(KafkaCore core, Call call, FetchQuery query, boolean isFor
         if (answer instanceof FetchAnswer.Failed failed) {
             fill(data, failed.status());
             if (failed.fault().detail() instanceof Fault.OffsetRange range) {
+                // librdkafka needs the bounds to accept this error from a broker that it takes for a follower.
+                data.setHighWatermark(range.logEnd()).setLogStartOffset(range.logStart());
                 core.traffic()
                         .outOfRange(
                                 call.clientId(),
@@ -155,7 +157,8 @@ record FetchResponses(KafkaCore core, Call call, FetchQuery query, boolean isFor
             data.setErrorCode(error(part, failed.fault()));
             if (!query.rack().isEmpty()
                     && core.core().fetches().hasFollowerReads()
-                    && failed.fault().code().isRetryable()) {
+                    && failed.fault().code().isRetryable()
+                    && call.fetches().mayRedirectAfterError(core.nanos().getAsLong())) {
                 data.setPreferredReadReplica(wayBack(part));
             }
         } else if (answer instanceof FetchAnswer.Redirect redirect) {

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
@@ -22,18 +23,20 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
     @Override
     public CompletableFuture<OffsetForLeaderEpochResponseData> answer(
             OffsetForLeaderEpochRequestData request, Call call) {
-        // Fetches share the threads for reads, so only requests of an ordinary size use them.
+        // Fetches share the threads for reads, so only requests of an ordinary size that await no commit use them.
         int count = request.topics().stream()
                 .mapToInt(topic -> 1 + topic.partitions().size())
                 .sum();
-        return KafkaCore.run(count > KafkaCore.MAX_INLINE_ITEMS ? core.bulkCalls() : core.reads(), () -> {
+        Executor ordinary = core.core().fetches().hasFollowerReads() ? core.calls() : core.reads();
+        long arrivalNanos = core.nanos().getAsLong();
+        return KafkaCore.run(count > KafkaCore.MAX_INLINE_ITEMS ? core.bulkCalls() : ordinary, () -> {
             OffsetForLeaderEpochResponseData response = new OffsetForLeaderEpochResponseData();
             partitions(request)
                     .forEach((topic, partitions) -> response.topics()
                             .add(ResponseItems.epochs()
                                     .setTopic(topic)
                                     .setPartitions(partitions.values().stream()
-                                            .map(partition -> find(call, topic, partition))
+                                            .map(partition -> find(call, topic, partition, arrivalNanos))
                                             .toList())));
             return response;
         });
@@ -51,7 +54,7 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
         return all;
     }
 
-    private EpochEndOffset find(Call call, String topic, OffsetForLeaderPartition wanted) {
+    private EpochEndOffset find(Call call, String topic, OffsetForLeaderPartition wanted, long arrivalNanos) {
         EpochEndOffset response = new EpochEndOffset()
                 .setPartition(wanted.partition())
                 .setLeaderEpoch(KafkaCore.NONE)
@@ -68,7 +71,7 @@ record OffsetForLeaderEpoch(KafkaCore core) implements Api.Handler<OffsetForLead
                 return response.setErrorCode(KafkaError.NOT_LEADER_OR_FOLLOWER);
             }
             if (wanted.leaderEpoch() == current) {
-                end = core.core().fetches().newestStatus(place).logEnd();
+                end = core.core().fetches().newestStatus(place, arrivalNanos).logEnd();
             }
             // Throws if this broker has lost the leadership meanwhile: the epoch may then be that of its successor.
             var unused = core.core().partitions().place(place.topic(), wanted.partition());

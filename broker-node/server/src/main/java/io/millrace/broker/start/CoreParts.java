@@ -242,7 +242,13 @@ public record CoreParts(
                         checks,
                         environment.random(),
                         nanos),
-                new Erasures(shared, toShards, new BackupErasures(shared), environment.time(), nanos),
+                new Erasures(
+                        shared,
+                        toShards,
+                        new BackupErasures(shared),
+                        config.copies().hasFollowerReads(),
+                        environment.time(),
+                        nanos),
                 new Management(
                         new BrokerSurvey(view::image, role.leaders(), role::isReachable, nanos),
                         host.sockets(),

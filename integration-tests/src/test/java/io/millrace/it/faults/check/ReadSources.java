@@ -2,6 +2,7 @@ package io.millrace.it.faults.check;
 
 import io.millrace.client.ClusterDescription;
 import io.millrace.it.cluster.ForkedCluster;
+import io.millrace.it.faults.testbed.RackClient;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Waits;
 import java.io.UncheckedIOException;
@@ -18,25 +19,21 @@ public final class ReadSources {
 
     /** Waits until followers have served each client, so that the faults find the clients there. */
     public static void awaitFollowers(Round round) {
-        round.rackTopics()
-                .forEach((client, topic) -> Waits.eventually("a first read of " + client + " from a follower")
-                        .ignoreExceptionsInstanceOf(UncheckedIOException.class)
-                        .until(() -> round.testbed()
-                                                .cluster()
-                                                .metrics(client.broker())
-                                                .sum(FOLLOWER_BYTES)
-                                        > 0
-                                || !follows(round, client.broker(), topic)));
+        round.rackTopics().forEach((client, topic) -> awaitFollower(round, client, topic));
+    }
+
+    private static double awaitFollower(Round round, RackClient client, String topic) {
+        return awaitGrowth(
+                "reads of " + client + " from a follower",
+                () -> round.testbed().cluster().metrics(client.broker()).sum(FOLLOWER_BYTES),
+                () -> !follows(round, client.broker(), topic));
     }
 
     /** Waits for further reads from followers and in sessions. */
     public static void awaitMore(Round round) {
         ForkedCluster cluster = round.testbed().cluster();
         round.rackTopics().forEach((client, topic) -> {
-            double bytes = awaitGrowth(
-                    "reads of " + client + " from a follower",
-                    () -> cluster.metrics(client.broker()).sum(FOLLOWER_BYTES),
-                    () -> !follows(round, client.broker(), topic));
+            double bytes = awaitFollower(round, client, topic);
             String sessions = "millrace_fetch_incremental_total{protocol=\"" + client.sessionProtocol() + "\"}";
             double fetches = client.sessionProtocol() == null
                     ? 0

@@ -402,12 +402,6 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
     }
 
     @Override
-    public long committedIndex() {
-        RaftServer.Division server = division;
-        return server == null ? -1 : server.getRaftLog().getLastCommittedIndex();
-    }
-
-    @Override
     public long firstIndex() {
         RaftServer.Division server = division;
         return server == null ? 0 : Math.max(0, server.getRaftLog().getStartIndex());

@@ -279,12 +279,6 @@ public final class Shard implements AutoCloseable {
         machine.awaitOnFollowers();
     }
 
-    /** Returns whether this replica has applied all entries that it knows to be committed. */
-    public boolean hasAppliedCommitted() {
-        ReplicatedLog<EntryResult> driven = replicatedLog;
-        return driven == null || driven.committedIndex() <= machine.applied().raftIndex();
-    }
-
     /** Returns why the shard does not serve, or null. */
     public @Nullable Fault unavailable() {
         return unavailable.get();

@@ -3,6 +3,7 @@ package io.millrace.kafka.api.call;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.ClientFetches;
 import io.millrace.kafka.fault.KafkaError;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +14,10 @@ public final class ConnectionFetches {
     /** The session ID of a response without a session. */
     public static final int NO_SESSION = 0;
 
+    private static final long PLAIN_ERRORS_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long ERROR_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private @Nullable Long firstErrorNanos;
     private @Nullable ClientFetches client;
     private int id;
     private int nextEpoch;
@@ -52,6 +57,17 @@ public final class ConnectionFetches {
         }
         nextEpoch = next(nextEpoch);
         return KafkaError.NONE;
+    }
+
+    /**
+     * Returns whether an error may name a preferred replica. The first errors of a period do not, because librdkafka
+     * ignores an error that names one, and would not refresh its metadata.
+     */
+    public synchronized boolean mayRedirectAfterError(long nowNanos) {
+        if (firstErrorNanos == null || nowNanos - firstErrorNanos >= ERROR_PERIOD_NANOS) {
+            firstErrorNanos = nowNanos;
+        }
+        return nowNanos - firstErrorNanos >= PLAIN_ERRORS_NANOS;
     }
 
     private static int next(int number) {
