@@ -44,6 +44,7 @@ final class LibrdkafkaReader {
                         "bootstrap.servers=" + kafka.getProperty("bootstrap.servers"),
                         "client.rack=" + round.readsInRack(RackClient.LIBRDKAFKA, topic.name()),
                         "socket.timeout.ms=5000",
+                        "topic.metadata.refresh.interval.ms=5000",
                         "reconnect.backoff.max.ms=1000",
                         "security.protocol=SASL_SSL",
                         "ssl.ca.location=" + kafka.getProperty("ssl.truststore.location"),
