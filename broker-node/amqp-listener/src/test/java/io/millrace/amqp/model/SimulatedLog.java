@@ -3,6 +3,7 @@ package io.millrace.amqp.model;
 import com.google.protobuf.ByteString;
 import io.millrace.storage.Extent;
 import io.millrace.storage.ShardLog;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -80,6 +81,7 @@ final class SimulatedLog {
                     case "segmentBytes" -> 1L << 20;
                     case "damaged" -> false;
                     case "lend" -> null;
+                    case "readAll", "isInMemory" -> InvocationHandler.invokeDefault(proxy, method, arguments);
                     case "read" -> {
                         onRead.run();
                         yield read((Extent) arguments[0], (int) arguments[1], (ByteBuffer) arguments[2]);

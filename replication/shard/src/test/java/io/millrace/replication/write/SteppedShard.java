@@ -27,6 +27,7 @@ import io.millrace.storage.clean.Pace;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.testing.ManualTime;
 import io.millrace.time.Time;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -76,6 +77,7 @@ public final class SteppedShard {
                     case "segmentBytes" -> 1L << 20;
                     case "damaged" -> false;
                     case "lend" -> null;
+                    case "readAll", "isInMemory" -> InvocationHandler.invokeDefault(proxy, method, arguments);
                     case "read" -> read((Extent) arguments[0], (int) arguments[1], (ByteBuffer) arguments[2]);
                     default -> throw new UnsupportedOperationException(method.getName());
                 });
