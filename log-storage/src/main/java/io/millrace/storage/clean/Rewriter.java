@@ -155,7 +155,7 @@ public final class Rewriter {
 
     private void preload(Candidate file, Pace pace) {
         try {
-            // The copy takes these bytes from the pace again, and then needs the disk only for its writes.
+            // Only a quarter counts toward the rate, because the copy counts the same bytes again.
             for (int at = 0; at < file.bytes() && pace.take(PRELOAD_STEP_BYTES / 4); at += PRELOAD_STEP_BYTES) {
                 log.preload(new Extent(file.file(), at, (int) Math.min(PRELOAD_STEP_BYTES, file.bytes() - at)));
             }

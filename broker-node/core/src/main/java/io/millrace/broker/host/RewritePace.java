@@ -5,7 +5,7 @@ import java.util.function.LongSupplier;
 
 /** The pace of segment rewrites. Regrouping may follow the rate of the appends, so that it does not fall behind them. */
 final class RewritePace implements Pace {
-    /** The waits take a part of the time in which the bytes were appended. The reads and writes need the rest. */
+    /** The limit must exceed the rate of the appends, because the reads and writes take time too. */
     private static final int APPEND_RATE_FACTOR = 4;
 
     private final RatePace fixed;

@@ -21,7 +21,7 @@ public record StartRoom(ToLongFunction<Path> usableBytes, Pause pause) {
     /** The minimum, however few shards there are. */
     static final long NEEDED_BYTES = 16L << 20;
 
-    /** More than one shard writes while it opens. */
+    /** An upper bound for the bytes that a shard writes while it opens. */
     private static final long SHARD_BYTES = 2L << 20;
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
