@@ -391,7 +391,7 @@ public final class FaultyFileOps implements FileOps {
     public static final class InjectedFault extends IOException {
         private static final long serialVersionUID = 1L;
 
-        InjectedFault(String message) {
+        public InjectedFault(String message) {
             super(message);
         }
     }

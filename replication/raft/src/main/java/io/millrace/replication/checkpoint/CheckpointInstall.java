@@ -70,6 +70,8 @@ public record CheckpointInstall(ReplicaPaths paths, RaftFiles raft, FileOps file
             if (!isAhead(manifest.mark(), applied)) {
                 return false;
             }
+            // The download may have failed before the fsync of the file that marks it complete.
+            fileOps.forceDirectory(paths.incoming());
             fileOps.rename(paths.incoming(), paths.installing());
         } catch (IOException e) {
             throw StorageException.of("Failed to install the " + manifest, e);
@@ -129,8 +131,9 @@ public record CheckpointInstall(ReplicaPaths paths, RaftFiles raft, FileOps file
 
     private void finish(CheckpointManifest manifest) throws IOException {
         LOG.info("Installing {}", manifest);
-        // After an error that followed the first renaming, this renaming is not durable yet.
+        // An earlier attempt may have failed before the fsync of the first renaming, or of the file OLD_MOVED.
         fileOps.forceDirectory(paths.directory());
+        fileOps.forceDirectory(paths.installing());
         // The name is the same on each attempt, so that this attempt forces earlier moves that were not forced. Marks
         // increase from one installation to the next.
         Path replaced = paths.replaced().resolve(Long.toString(manifest.mark().raftIndex()));

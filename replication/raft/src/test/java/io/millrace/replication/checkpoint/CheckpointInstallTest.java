@@ -51,7 +51,7 @@ class CheckpointInstallTest {
                     .isTrue();
             if (failing) {
                 failing = false;
-                throw new IOException("no log can be deleted");
+                throw new InjectedFault("no log can be deleted");
             }
             last = -1;
             term = Math.max(term, after);
@@ -218,24 +218,53 @@ class CheckpointInstallTest {
         return cut;
     }
 
+    /** A retry must not rely on a step that the failed attempt made without an fsync. */
+    @Test
+    void survivesAnErrorAtEachStepAndThenALossOfPowerAtEachStep() throws Exception {
+        boolean metError = true;
+        for (int error = 1; metError; error++) {
+            boolean metPowerLoss = true;
+            for (int powerLoss = 1; metPowerLoss; powerLoss++) {
+                CheckpointInstallTest run = new CheckpointInstallTest();
+                run.prepare(true, true);
+                metError = !run.attempt(error);
+                metPowerLoss = !run.attempt(powerLoss);
+                run.disk.crash();
+                assertThat(run.attempt(Integer.MAX_VALUE)).isTrue();
+                run.assertInstalled();
+            }
+        }
+    }
+
+    /** Starts or continues the installation, and returns whether it ended before the step that fails. */
+    private boolean attempt(int failingStep) {
+        boolean begun = install().ready() == null;
+        disk.failNth(failingStep);
+        try {
+            if (begun) {
+                install().finish();
+            } else {
+                install().install(40);
+            }
+            return true;
+        } catch (StorageException e) {
+            assertThat(e).hasCauseInstanceOf(InjectedFault.class);
+            assertThat(e.kind()).isEqualTo(Kind.IO);
+            return false;
+        } finally {
+            disk.heal();
+        }
+    }
+
     /** Cut again and again, by errors, by the end of the process, and by loss of power. */
     @Seeds(40)
     void survivesCutsOfAllKinds(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         prepare(true, true);
-        boolean begun = false;
         while (true) {
-            disk.failNth(1 + random.nextInt(30));
             raft.failing = random.nextInt(4) == 0;
-            try {
-                if (begun) {
-                    install().finish();
-                } else {
-                    install().install(40);
-                }
+            if (attempt(1 + random.nextInt(30))) {
                 break;
-            } catch (StorageException e) {
-                assertThat(e.kind()).isEqualTo(Kind.IO);
             }
             switch (random.nextInt(3)) {
                 case 0 -> disk.crashTorn(random);
@@ -243,8 +272,7 @@ class CheckpointInstallTest {
                 default -> disk.heal();
             }
             disk.heal();
-            begun = install().ready() == null;
-            assertThat(begun || isOld(true)).isTrue();
+            assertThat(install().ready() == null || isOld(true)).isTrue();
         }
         disk.heal();
         assertInstalled();
