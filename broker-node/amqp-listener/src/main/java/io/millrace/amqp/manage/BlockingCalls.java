@@ -66,21 +66,9 @@ public record BlockingCalls(Admission admission, LongSupplier nanos) {
 
     private static FaultException faultOf(AmqpException refusal, String resource) {
         String message = String.valueOf(refusal.getMessage());
-        return switch (refusal.code()) {
-            case ACCESS_REFUSED -> Faults.failed(ErrorCode.NOT_AUTHORIZED, resource, message);
-            case NOT_FOUND ->
-                Faults.failed(
-                        message.startsWith("no exchange") ? ErrorCode.UNKNOWN_EXCHANGE : ErrorCode.UNKNOWN_QUEUE,
-                        resource,
-                        message);
-            case NOT_IMPLEMENTED, COMMAND_INVALID ->
-                Faults.failed(
-                        message.contains("cluster finalize") ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.INVALID_CONFIG,
-                        resource,
-                        message);
-            case INTERNAL_ERROR, CONNECTION_FORCED -> Faults.unknown(ErrorCode.UNKNOWN_OUTCOME, resource, message);
-            default -> Faults.invalid(resource, message);
-        };
+        return refusal.errorCode() == ErrorCode.UNKNOWN_OUTCOME
+                ? Faults.unknown(refusal.errorCode(), resource, message)
+                : Faults.failed(refusal.errorCode(), resource, message);
     }
 
     /** Waits for memory, or fails with OVERLOADED. */

@@ -135,8 +135,7 @@ public record Declaration(
     }
 
     private static AmqpException notFinalized(String feature) {
-        return AmqpException.unsupported(
-                feature + " during an upgrade", "after upgrading all brokers, run: millrace cluster finalize");
+        return AmqpException.notFinalized(feature);
     }
 
     private static boolean flag(String name, @Nullable Object value) {

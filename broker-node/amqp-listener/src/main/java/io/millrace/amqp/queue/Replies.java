@@ -38,7 +38,7 @@ public final class Replies {
                 AmqpException.preconditionFailed(fault.message());
             case UNKNOWN_NAMESPACE ->
                 new AmqpException(ReplyCode.CONNECTION_FORCED, "vhost '" + queue.namespace() + "' is deleted");
-            case UNSUPPORTED_VERSION -> new AmqpException(ReplyCode.NOT_IMPLEMENTED, fault.message());
+            case UNSUPPORTED_VERSION -> new AmqpException(ReplyCode.NOT_IMPLEMENTED, fault.code(), fault.message());
             default -> new AmqpException(ReplyCode.INTERNAL_ERROR, fault.code() + ": " + fault.message());
         };
     }

@@ -24,6 +24,7 @@ import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.name.Namespace;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.fields.Fields;
 import io.millrace.management.RouteReport;
@@ -339,7 +340,7 @@ public final class AmqpExchanges {
     }
 
     private AmqpException missing(String exchange) {
-        return new AmqpException(ReplyCode.NOT_FOUND, "no " + named(exchange));
+        return new AmqpException(ReplyCode.NOT_FOUND, ErrorCode.UNKNOWN_EXCHANGE, "no " + named(exchange));
     }
 
     private CompletableFuture<?> change(String name, Runnable change) {

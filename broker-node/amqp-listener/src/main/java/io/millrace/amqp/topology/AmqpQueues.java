@@ -313,9 +313,7 @@ public final class AmqpQueues {
      */
     public void addConsumer(AmqpQueue queue, WorkerOptions options) {
         if (options.priority() != 0 && core.partitions().image().formats() < Formats.THIRD) {
-            throw AmqpException.unsupported(
-                    "consumer priority (x-priority) during an upgrade",
-                    "after upgrading all brokers, run: millrace cluster finalize");
+            throw AmqpException.notFinalized("consumer priority (x-priority)");
         }
         consumers.add(queue, options.isExclusive());
         autoDeletes.joined(queue);

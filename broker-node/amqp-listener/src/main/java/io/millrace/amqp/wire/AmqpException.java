@@ -1,5 +1,6 @@
 package io.millrace.amqp.wire;
 
+import io.millrace.error.ErrorCode;
 import io.millrace.fields.MalformedFieldException;
 
 /** An error that the protocol has a reply for: it closes the channel or the connection. */
@@ -7,17 +8,33 @@ public final class AmqpException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     private final ReplyCode code;
+    private final ErrorCode errorCode;
     private final boolean closesConnection;
 
     public AmqpException(ReplyCode code, String sentence) {
-        this(code, sentence, code.closesConnection());
+        this(code, usualErrorCode(code), sentence);
     }
 
-    private AmqpException(ReplyCode code, String sentence, boolean closesConnection) {
+    public AmqpException(ReplyCode code, ErrorCode errorCode, String sentence) {
+        this(code, errorCode, sentence, code.closesConnection());
+    }
+
+    private AmqpException(ReplyCode code, ErrorCode errorCode, String sentence, boolean closesConnection) {
         // A client can cause any number of these: a stack trace would only cost time.
         super(sentence, null, false, false);
         this.code = code;
+        this.errorCode = errorCode;
         this.closesConnection = closesConnection;
+    }
+
+    private static ErrorCode usualErrorCode(ReplyCode code) {
+        return switch (code) {
+            case ACCESS_REFUSED -> ErrorCode.NOT_AUTHORIZED;
+            case NOT_FOUND -> ErrorCode.UNKNOWN_QUEUE;
+            case NOT_IMPLEMENTED, COMMAND_INVALID -> ErrorCode.INVALID_CONFIG;
+            case INTERNAL_ERROR, CONNECTION_FORCED -> ErrorCode.UNKNOWN_OUTCOME;
+            default -> ErrorCode.INVALID_REQUEST;
+        };
     }
 
     /** Returns the error for a request that conflicts with a limit or with the present state. It closes the channel. */
@@ -31,7 +48,25 @@ public final class AmqpException extends RuntimeException {
 
     /** Returns the error for a feature of RabbitMQ that Millrace lacks. The client's other channels stay open. */
     public static AmqpException unsupported(String feature, String workaround) {
-        return new AmqpException(ReplyCode.NOT_IMPLEMENTED, feature + " is not supported; " + workaround, false);
+        return unsupported(ErrorCode.INVALID_CONFIG, feature, workaround);
+    }
+
+    private static AmqpException unsupported(ErrorCode errorCode, String feature, String workaround) {
+        return new AmqpException(
+                ReplyCode.NOT_IMPLEMENTED, errorCode, feature + " is not supported; " + workaround, false);
+    }
+
+    /** Returns the error for a feature that needs a finalized upgrade. The client's other channels stay open. */
+    public static AmqpException notFinalized(String feature) {
+        return unsupported(
+                ErrorCode.UNSUPPORTED_VERSION,
+                feature + " during an upgrade",
+                "after upgrading all brokers, run: millrace cluster finalize");
+    }
+
+    /** Returns the code of this error for gRPC and HTTP clients. */
+    public ErrorCode errorCode() {
+        return errorCode;
     }
 
     /** Whether the error closes the connection, and not only the channel. */
