@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,8 +33,8 @@ import org.slf4j.LoggerFactory;
  * of a partition become contiguous ({@link Regrouping}). One pass has these steps:
  *
  * <ol>
- *   <li>Choose files ({@link RewritePolicy}) that are sealed and whose entries are below the floor, and find their
- *       extents.
+ *   <li>Choose sealed files ({@link RewritePolicy}), and find their extents. The entries of these files are below the
+ *       floor, unless the files are scattered and the disk has ample free space.
  *   <li>Verify the extents and copy them into a new file of moved extents.
  *   <li>Make that file durable.
  *   <li>Update the rows to reference the new file, but only those that still reference the source of the copy.
@@ -57,6 +58,12 @@ public final class Rewriter {
 
     /** Upper estimate for the frame headers, the file header and the footer. */
     private static final long OVERHEAD_BYTES = MAX_EXTENTS * 128L + (64 << 10);
+
+    /**
+     * The free space from which a scattered file is regrouped although the Raft log still refers to it. Its records are
+     * then stored twice until the log releases it.
+     */
+    static final long AMPLE_BYTES = 16L << 30;
 
     private static final int PRELOAD_STEP_BYTES = 4 << 20;
 
@@ -111,12 +118,18 @@ public final class Rewriter {
         long erasures = dead.orders();
         try (PartitionIndex.View view = index.view()) {
             Pass pass = new Pass(view, FileRows.all(view), erasures);
-            List<Candidate> candidates = candidates(segments, pass.files(), floor);
+            List<Candidate> candidates = candidates(segments, pass.files(), row -> row.lastRaftIndex() < floor);
+            List<Candidate> retained = candidates(segments, pass.files(), row -> row.lastRaftIndex() >= floor);
+            retained.removeIf(file -> !Regrouping.isScattered(file));
+            // The free space is queried only if there are candidates.
+            long room =
+                    candidates.isEmpty() && retained.isEmpty() ? 0 : log.usableBytes() - reserveBytes - OVERHEAD_BYTES;
+            if (room >= AMPLE_BYTES) {
+                candidates.addAll(retained);
+            }
             List<Candidate> scattered =
                     candidates.stream().filter(Regrouping::isScattered).toList();
             scatteredFiles = scattered.size();
-            // The free space is queried only if there are candidates.
-            long room = candidates.isEmpty() ? 0 : log.usableBytes() - reserveBytes - OVERHEAD_BYTES;
             Set<Integer> dying =
                     RewritePolicy.choose(regrouping.others(candidates), Math.min(log.segmentBytes(), room));
             if (!dying.isEmpty()) {
@@ -215,7 +228,7 @@ public final class Rewriter {
         leaveAlone(files);
     }
 
-    private List<Candidate> candidates(List<SegmentInfo> segments, List<FileRow> files, long floor) {
+    private List<Candidate> candidates(List<SegmentInfo> segments, List<FileRow> files, Predicate<FileRow> isWanted) {
         Map<Integer, FileRow> rows = new HashMap<>();
         files.forEach(row -> rows.put(row.file(), row));
         AppliedMark durable = index.durable();
@@ -224,7 +237,7 @@ public final class Rewriter {
             FileRow row = rows.get(segment.file());
             if (row == null
                     || row.liveBytes() == 0
-                    || row.lastRaftIndex() >= floor
+                    || !isWanted.test(row)
                     || !segment.sealed()
                     || (damaged.contains(row.file()) && !dead.mustGo(segment, row)) // it may be repaired by now
                     || DeadFileCleaner.isAhead(row.file(), durable)) {

@@ -154,8 +154,25 @@ class RewriterTest {
     }
 
     @Test
-    void whatTheRaftLogStillNeedsIsNotTouched() {
+    void scatteredFilesOfTheRaftLogAreRegroupedButKept() {
+        RewriteRig rig = scattered(60);
+        var written = rig.files();
+        while (rig.rewriter.rewrite(0, 0, Pace.UNBOUNDED)) {
+            rig.flush();
+        }
+        assertThat(pieces(rig.rows())).isLessThan(300);
+        assertThat(rig.cleaner.clean(0, 100)).isZero();
+        assertThat(rig.files()).containsAll(written);
+
+        assertThat(rig.clean()).isPositive();
+        rig.crash(random);
+        rig.check();
+    }
+
+    @Test
+    void whatTheRaftLogStillNeedsIsNotTouchedWithoutAmpleSpace() {
         RewriteRig rig = interleaved();
+        rig.disk.limitSpace(Rewriter.AMPLE_BYTES);
         assertThat(rig.rewriter.rewrite(0, 0, Pace.UNBOUNDED)).isFalse();
         assertThat(rig.files()).noneMatch(ShardLog::isMoved);
     }
