@@ -38,9 +38,10 @@ public record Machine(int cores, long memoryBytes, long heapBytes, long directLi
         return new Machine(cores, 4 * heapBytes + 1024 * MIB, heapBytes, heapBytes);
     }
 
-    /** Returns the data shards per broker that this machine proposes for a new cluster. */
+    /** Returns the data shards per broker that this machine proposes for a new cluster. Two need only the smallest tails. */
     public int shards() {
-        return (int) within(1, Math.min(cores / 4, allTailsBytes() / SHARD_BYTES), 8);
+        boolean fitsTwo = 2 * 3 * MIN_TAIL_BYTES < directBytes();
+        return (int) within(1, cores / 4, within(fitsTwo ? 2 : 1, allTailsBytes() / SHARD_BYTES, 8));
     }
 
     public int readerThreads() {

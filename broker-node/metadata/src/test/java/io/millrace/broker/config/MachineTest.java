@@ -27,6 +27,7 @@ final class MachineTest {
         "1, 512, 256, 1, 16, 16, 4 1 1 2 2",
         "2, 2048, 1024, 1, 64, 64, 4 1 1 2 2",
         "2, 24576, 1011, 1, 64, 64, 4 1 1 2 2",
+        "8, 16384, 256, 2, 16, 64, 4 4 2 4 2",
         "8, 16384, 4096, 2, 256, 256, 16 4 2 4 2",
         "16, 32768, 512, 2, 34, 128, 8 8 4 8 4",
         "16, 65536, 1024, 4, 34, 256, 17 8 4 8 4",
@@ -82,7 +83,7 @@ final class MachineTest {
     void anExplicitDirectMemoryLimitApplies() {
         Machine machine = new Machine(64, 65_536 * MIB, 8192 * MIB, 240 * MIB);
 
-        assertThat(machine.shards()).isEqualTo(1);
+        assertThat(machine.shards()).isEqualTo(2);
         assertThat(tailBytes(machine, 3)).isEqualTo(32 * MIB);
     }
 
