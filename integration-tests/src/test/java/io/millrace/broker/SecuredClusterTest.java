@@ -11,6 +11,7 @@ import io.grpc.Metadata;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
+import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCertificates;
@@ -22,6 +23,7 @@ import io.millrace.v1.AccessResourceKind;
 import io.millrace.v1.AccessRule;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.AdminServiceGrpc;
+import io.millrace.v1.AlterQuotasRequest;
 import io.millrace.v1.AlterUserRequest;
 import io.millrace.v1.ChangeRulesRequest;
 import io.millrace.v1.CreateNamespaceRequest;
@@ -30,10 +32,15 @@ import io.millrace.v1.CreateTokenRequest;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.CreateUserRequest;
 import io.millrace.v1.ErrorCode;
+import io.millrace.v1.FetchPart;
+import io.millrace.v1.FetchRequest;
+import io.millrace.v1.FetchResponse;
+import io.millrace.v1.FetchResult;
 import io.millrace.v1.FetchServiceGrpc;
 import io.millrace.v1.GroupServiceGrpc;
 import io.millrace.v1.ListGroupsRequest;
 import io.millrace.v1.ListOffsetsRequest;
+import io.millrace.v1.ListQuotasRequest;
 import io.millrace.v1.NamespaceServiceGrpc;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
@@ -42,6 +49,9 @@ import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
 import io.millrace.v1.PublishResult;
 import io.millrace.v1.QueueServiceGrpc;
+import io.millrace.v1.QuotaEntity;
+import io.millrace.v1.QuotaLimit;
+import io.millrace.v1.QuotaServiceGrpc;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.WorkRequest;
@@ -49,6 +59,8 @@ import io.millrace.v1.WorkResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -95,7 +107,8 @@ final class SecuredClusterTest {
         for (int id = 1; id <= 3; id++) {
             certificates.broker(directory.resolve("broker-" + id + "/tls"), id);
         }
-        try (TestCluster cluster = TestCluster.start(directory, 3, "security=on")) {
+        try (TestCluster cluster =
+                TestCluster.start(directory, 3, "security=on", "cluster.follower-reads=true", "cluster.rack=a")) {
             ManagedChannel channel = Grpc.newChannelBuilder(
                             "localhost:" + cluster.broker(1).broker.grpcPort(),
                             TlsChannelCredentials.newBuilder()
@@ -204,6 +217,7 @@ final class SecuredClusterTest {
                 .isEmpty();
         checkWorkers(cluster, channel, ann, bob);
         checkNamespaces(channel, ann, bob);
+        checkFollower(cluster, channel, ann, token(local, "eve", false));
     }
 
     /** Bob moves to a namespace with its own topic "orders". His calls name no namespace. */
@@ -275,6 +289,49 @@ final class SecuredClusterTest {
             assertThat(refused.failure())
                     .hasMessageStartingWith("PERMISSION_DENIED")
                     .hasMessageContaining("bob");
+        }
+    }
+
+    /** Broker 1 serves the partitions that it follows. Eve has no right to them, and Ann has a quota. */
+    private static void checkFollower(TestCluster cluster, ManagedChannel channel, String ann, String eve) {
+        var quotas = forwarded(ann, QuotaServiceGrpc.newBlockingStub(channel));
+        var unused = quotas.alterQuotas(AlterQuotasRequest.newBuilder()
+                .setEntity(
+                        QuotaEntity.newBuilder().setType(QuotaEntity.Type.USER).setName("ann"))
+                .addSet(QuotaLimit.newBuilder()
+                        .setKind(QuotaLimit.Kind.BYTES_OUT)
+                        .setValue(1024))
+                .build());
+        var image = cluster.broker(1).broker.core().partitions().image();
+        FetchRequest.Builder request = FetchRequest.newBuilder().setRack("a").setMaxBytes(1 << 20);
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            int shard = new Reassigner(cluster.broker(1)).shardOf("orders", partition);
+            if (Objects.requireNonNull(image.shards().get(shard)).replicas().get(0) != 1) {
+                request.addParts(FetchPart.newBuilder()
+                        .setTopic("orders")
+                        .setPartition(partition)
+                        .setMaxBytes(1 << 20));
+            }
+        }
+        await().atMost(Duration.ofSeconds(60)).pollInSameThread().untilAsserted(() -> {
+            PreferredLeaders.elect(cluster);
+            assertThat(fetch(channel, ann, request.build()))
+                    .noneMatch(FetchResult::hasError)
+                    .filteredOn(result -> !result.getBatches().isEmpty())
+                    .as("the quota leaves room for one batch")
+                    .hasSize(1);
+            assertThat(quotas.listQuotas(ListQuotasRequest.getDefaultInstance()).getQuotasList())
+                    .anyMatch(quota -> quota.getUsed() > 0);
+        });
+        assertThat(fetch(channel, eve, request.build()))
+                .isNotEmpty()
+                .allMatch(result -> result.hasError() && result.getBatches().isEmpty());
+    }
+
+    private static List<FetchResult> fetch(ManagedChannel channel, String token, FetchRequest request) {
+        var stub = SecuredBroker.with(token, FetchServiceGrpc.newStub(channel));
+        try (var call = new TestCall<FetchRequest, FetchResponse>(stub::fetch)) {
+            return call.send(request).getResultsList();
         }
     }
 }

@@ -3,7 +3,6 @@ package io.millrace.broker.fetch;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.PartitionStatus;
 import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -62,10 +61,6 @@ public record FetchQuery(
 
         Key key() {
             return new Key(topicId, topic, partition);
-        }
-
-        boolean hasPartitionOf(Part other) {
-            return partition == other.partition && Objects.equals(topicId, other.topicId) && topic.equals(other.topic);
         }
 
         long backlogBytes(PartitionStatus status, Isolation isolation) {

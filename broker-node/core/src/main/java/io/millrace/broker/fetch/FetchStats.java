@@ -27,7 +27,10 @@ public final class FetchStats {
         Map.of("kafka", incrementalKafka, "grpc", incrementalGrpc)
                 .forEach((protocol, count) -> metrics.counter(
                         "millrace.fetch.incremental", "Incremental fetch requests", "protocol", protocol, count::sum));
-        metrics.counter("millrace.fetch.sessions.refused", "Fetch requests whose session got no memory", refused::sum);
+        metrics.counter(
+                "millrace.fetch.sessions.refused",
+                "Fetch requests served without a session for lack of memory",
+                refused::sum);
         metrics.counter(
                 "millrace.fetch.follower.bytes",
                 "Bytes of record batches that this broker served as a follower",

@@ -11,8 +11,6 @@ import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.EpochStart;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,8 +20,6 @@ public final class Fetches {
     final Partitions partitions;
     final Groups groups;
     final LongSupplier nanos;
-    final Executor executor;
-    final ScheduledExecutorService timers;
     final ReadListener listener;
     final Set<PendingFetch> waiting = ConcurrentHashMap.newKeySet();
     volatile boolean isStopping;
@@ -51,8 +47,6 @@ public final class Fetches {
         this.nanos = nanos;
         this.resources = resources;
         this.barriers = new ReadBarriers(nanos);
-        this.executor = resources.readers();
-        this.timers = resources.timers();
         this.listener = listener;
     }
 
@@ -89,7 +83,7 @@ public final class Fetches {
     }
 
     /**
-     * Returns a status whose log end no client had passed at a time, even at a follower. It may block for a second.
+     * Returns a status that includes every record that any replica had served at the given time. It may block for a second.
      * Faults: as {@link Place#status}; SHARD_UNAVAILABLE if that cannot be confirmed.
      */
     public PartitionStatus newestStatus(Place place, long sinceNanos) {

@@ -6,7 +6,6 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -106,9 +105,7 @@ record PartChecks(Fetches fetches, Caller caller, Isolation isolation, String ra
     }
 
     private void checkEpoch(Place place, int expected) {
-        List<Topic.Link> chain =
-                place.topic().partitions().get(place.id().number()).chain();
-        long epoch = chain.get(chain.size() - 1).epochBase()
+        long epoch = place.topic().partitions().get(place.id().number()).epochBase()
                 + fetches.partitions.leader(place.shard().id()).term();
         if (epoch != expected) {
             throw Faults.failed(

@@ -69,7 +69,7 @@ public final class PendingFetch {
         this.order = order;
         this.loop = loop;
         this.quickCheck = new Check(task -> loop.execute(() -> runHereIfSmall(task)), this::checkInMemory);
-        this.fullCheck = new Check(fetches.executor, this::checkFully);
+        this.fullCheck = new Check(fetches.resources().readers(), this::checkFully);
     }
 
     /** A check whether the wait is over. It is in the queue of its executor at most once. */
@@ -102,7 +102,7 @@ public final class PendingFetch {
         if (session.activeCount() <= QueryReader.MAX_LOOP_PARTS) {
             task.run();
         } else {
-            fetches.executor.execute(task);
+            fetches.resources().readers().execute(task);
         }
     }
 
@@ -130,7 +130,7 @@ public final class PendingFetch {
             session.watch(); // only a partition that was watched before its read can become idle
         }
         if (fetches.hasObjectStore && PendingBlocks.arePossible(query.withParts(activeParts()), checks)) {
-            fetches.executor.execute(this::requestBlocks);
+            fetches.resources().readers().execute(this::requestBlocks);
         } else {
             waitFor(query.waitNanos());
         }
@@ -152,7 +152,7 @@ public final class PendingFetch {
                 return;
             }
             session.onChange(quickCheck::submit);
-            timer = fetches.timers.schedule(end, waitNanos, TimeUnit.NANOSECONDS);
+            timer = fetches.resources().timers().schedule(end, waitNanos, TimeUnit.NANOSECONDS);
             blocks = pending.isEmpty() ? null : pending.watch(end);
         }
         // Check again, since no watch reported records that arrived after the first check.

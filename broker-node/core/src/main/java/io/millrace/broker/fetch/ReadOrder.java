@@ -21,7 +21,7 @@ final class ReadOrder {
     synchronized int first(List<FetchQuery.Part> parts) {
         for (FetchQuery.Part stop : stops) {
             for (int i = 0; i < parts.size(); i++) {
-                if (stop.hasPartitionOf(parts.get(i))) {
+                if (stop.key().equals(parts.get(i).key())) {
                     return i;
                 }
             }
@@ -31,7 +31,7 @@ final class ReadOrder {
 
     /** @param unread the first part for which the response had no room; null if it had room for all */
     synchronized void advance(List<FetchQuery.Part> parts, FetchQuery.@Nullable Part unread) {
-        stops.removeIf(stop -> parts.stream().anyMatch(stop::hasPartitionOf));
+        stops.removeIf(stop -> parts.stream().map(FetchQuery.Part::key).anyMatch(stop.key()::equals));
         if (unread != null) {
             if (stops.size() == MAX_STOPS) {
                 stops.remove();

@@ -29,11 +29,9 @@ public record ReadResources(
     public void publish(Metrics metrics) {
         metrics.gauge(
                 "millrace.fetch.buffers.bytes",
-                "Pooled direct memory that responses and reads ahead are using",
+                "Pooled direct memory in use for responses and read-ahead",
                 buffers::usedBytes);
         metrics.counter(
-                "millrace.fetch.read.ahead.bytes",
-                "Bytes of responses that were read before their request",
-                ahead::servedBytes);
+                "millrace.fetch.read.ahead.bytes", "Bytes of responses served from read-ahead", ahead::servedBytes);
     }
 }

@@ -150,8 +150,7 @@ public record KafkaCore(
         if (leader == null) {
             return Led.UNKNOWN;
         }
-        Topic.Link last = partition.chain().get(partition.chain().size() - 1);
-        return new Led(leader.broker(), Math.toIntExact(last.epochBase() + leader.term()));
+        return new Led(leader.broker(), Math.toIntExact(partition.epochBase() + leader.term()));
     }
 
     /** Returns the leader of a shard; null if it is unknown, or if Kafka clients cannot reach it. */

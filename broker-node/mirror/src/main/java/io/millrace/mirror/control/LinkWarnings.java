@@ -40,7 +40,7 @@ record LinkWarnings(LinkPlan plan, LinkView view) {
                 .anyMatch(row -> row.getKind() != MirrorComparison.Kind.TOPIC
                         && row.getState() == MirrorComparison.State.UNKNOWN)) {
             warnings.add(
-                    "groups are not compared until all brokers here are upgraded. A group that has already been used here"
+                    "groups are not compared until all brokers of this cluster are upgraded. A group that has already been used here"
                             + " may skip or repeat records, so check its offsets");
         }
         plan.link().topics().forEach(pattern -> warnings.add(topicPattern(pattern)));

@@ -78,8 +78,9 @@ public final class ExtentReader {
         ExtentReader reader = new ExtentReader(Bytes.of(whole), row, List.of(new EpochStart(epoch, 0)));
         try {
             for (Place place = reader.start(); !reader.isEnd(place); ) {
-                reader.header(whole, place.position(), place);
-                place = reader.after(place, reader.verified(whole, place.position(), place));
+                BatchHeader header = reader.header(whole, place.position(), place);
+                reader.verifyChecksum(whole, place.position(), header, place);
+                place = reader.after(place, header);
             }
             return null;
         } catch (DamageException e) {
@@ -116,7 +117,9 @@ public final class ExtentReader {
         Place place = start();
         while (!isEnd(place)) {
             try {
-                BatchHeader header = verified(bytes(place, sizeAt(place)), 0, place);
+                ByteBuffer batch = bytes(place, sizeAt(place));
+                BatchHeader header = header(batch, 0, place);
+                verifyChecksum(batch, 0, header, place);
                 if (header.lastOffset() >= offset) {
                     return place;
                 }
@@ -177,11 +180,7 @@ public final class ExtentReader {
                     // report damage.
                     break;
                 }
-                try {
-                    BatchValidator.verify(target, at, header);
-                } catch (InvalidBatchException e) {
-                    throw damaged(place, String.valueOf(e.getMessage()));
-                }
+                verifyChecksum(target, at, header, place);
                 at += header.sizeInBytes();
                 place = after(place, header);
             }
@@ -269,9 +268,9 @@ public final class ExtentReader {
         return null;
     }
 
-    private BatchHeader verified(ByteBuffer buffer, int at, Place place) throws DamageException {
+    private void verifyChecksum(ByteBuffer buffer, int at, BatchHeader header, Place place) throws DamageException {
         try {
-            return BatchValidator.verify(buffer, at);
+            BatchValidator.verify(buffer, at, header);
         } catch (InvalidBatchException e) {
             throw damaged(place, String.valueOf(e.getMessage()));
         }

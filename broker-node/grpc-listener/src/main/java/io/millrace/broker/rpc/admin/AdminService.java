@@ -352,9 +352,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
                 .setKeyHigh(partition.keys().high());
         Leader leader = partitions.leader(partition.shard());
         if (leader.broker() != LeaderTable.UNKNOWN) {
-            Topic.Link last = partition.chain().get(partition.chain().size() - 1);
             description.setLeader(leader.broker());
-            description.setLeaderEpoch(Math.toIntExact(last.epochBase() + leader.term()));
+            description.setLeaderEpoch(Math.toIntExact(partition.epochBase() + leader.term()));
         }
         if (bounds != null) {
             description
