@@ -170,7 +170,7 @@ public final class DeadLetterMoves {
             for (QueueRecord state : page.step().messages()) {
                 LogRecord record = page.records().get(state.offset());
                 // No consumer has rejected a message that was unreadable. After a repair it waits for a redrive.
-                if (record != null && !state.reason().equals(QueueRecord.UNREADABLE)) {
+                if (record != null && !state.isUnreadable()) {
                     copies.put(record.offset(), copy(queue, state, record));
                 }
             }

@@ -1,5 +1,6 @@
 package io.millrace.broker.queue;
 
+import com.google.common.primitives.Ints;
 import io.millrace.broker.queue.state.Backlog;
 import io.millrace.broker.queue.state.Job;
 import io.millrace.broker.queue.worker.Assignment;
@@ -122,11 +123,11 @@ final class Dispatcher {
 
     // ---- assignments
 
-    /** Assigns as many records as workers have credit and memory for. They count as leased from now on. */
-    Round assign(int partition, long now) {
+    /** Assigns as many records as workers have credit and memory for, up to a limit. They count as leased from now on. */
+    Round assign(int partition, int limit, long now) {
         int ready = backlog.ready(now);
-        int wanted = ready == 0 ? 0 : Math.min(MOST, workers.wanted(partition));
-        if (wanted == 0) {
+        int wanted = ready == 0 ? 0 : Ints.min(MOST, limit, workers.wanted(partition));
+        if (wanted <= 0) {
             return new Round(List.of(), false);
         }
         Turns turns = new Turns(workers.inTurn(partition), Math.min(wanted, ready), now);

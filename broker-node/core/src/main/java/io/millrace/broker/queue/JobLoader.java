@@ -61,7 +61,7 @@ final class JobLoader {
         NavigableMap<Long, Job> unknown = new TreeMap<>();
         next.stream().filter(job -> !job.isMeasured()).forEach(job -> unknown.put(job.offset(), job));
         isMeasuring = true;
-        log.load(memory -> source.get(unknown.navigableKeySet(), memory), found -> {
+        log.load(memory -> source.getFound(unknown.navigableKeySet(), memory), found -> {
             isMeasuring = false;
             unknown.headMap(found.end())
                     .forEach((offset, job) -> measure(job, found.records().get(offset)));
@@ -103,7 +103,7 @@ final class JobLoader {
             return;
         }
         loading = all;
-        log.load(memory -> source.get(unread, memory), found -> {
+        log.load(memory -> source.getFound(unread, memory), found -> {
             all.replaceAll(one -> one.record() != null
                     ? one
                     : one.with(found.records().get(one.job().offset())));

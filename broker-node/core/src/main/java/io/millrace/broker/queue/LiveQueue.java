@@ -133,6 +133,17 @@ final class LiveQueue {
         return isSingleActive;
     }
 
+    boolean isOfShareGroup() {
+        return entry.isOfShareGroup();
+    }
+
+    /** Returns the maximum number of leases on a partition. */
+    int maxLeases() {
+        return entry.share().maxLeases() == 0
+                ? Integer.MAX_VALUE
+                : entry.share().maxLeases();
+    }
+
     DeliveryCounts counts() {
         return counts;
     }
@@ -402,6 +413,9 @@ final class LiveQueue {
         } else if (now.mirrored()) {
             end(mirrored(now));
         } else if (!now.equals(entry)) {
+            if (now.share().readsUncommitted() != entry.share().readsUncommitted()) {
+                feeds.close(); // The next feeds read the log with the new isolation.
+            }
             entry = now;
             isIndexed = indexes.test(now.settings());
             turn();

@@ -156,12 +156,19 @@ public final class PartitionFeed {
         log.write(
                 QueueChange.Lease.NOTHING,
                 result -> {
-                    known.lastLease(place.shard().queues().lastLeaseNanos(place.id(), queue.id()));
+                    known.lastLease(lastLeaseNanos());
                     scan.earlier(place.shard().queues().firstLeases(place.id(), queue.id()));
                     shardTime.heard(((QueueResult.Leased) result).timeMicros());
                     rows.refresh(this::take);
                 },
                 fault -> restart(fault.message()));
+    }
+
+    /** A share consumer cannot claim its locks at a new feed, so they count as expired. */
+    private long lastLeaseNanos() {
+        return queue.isOfShareGroup()
+                ? thread.nanos() - queue.leaseNanos()
+                : place.shard().queues().lastLeaseNanos(place.id(), queue.id());
     }
 
     private void take(RowWatch.Known now) {
@@ -389,7 +396,7 @@ public final class PartitionFeed {
     }
 
     private void dispatch(long now) {
-        Dispatcher.Round round = dispatcher.assign(place.id().number(), now);
+        Dispatcher.Round round = dispatcher.assign(place.id().number(), queue.maxLeases() - backlog.out(), now);
         if (round.needsSizes()) {
             bodies.measureNext(Math.max(1, Math.min(Dispatcher.MAX_ROWS, queue.wanted())), now);
         }

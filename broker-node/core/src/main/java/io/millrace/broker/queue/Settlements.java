@@ -40,8 +40,13 @@ final class Settlements {
                 wanted.offset(),
                 wanted.attempt(),
                 wanted.delayMillis() >= 0 ? wanted.delayMillis() : usualDelay,
-                isRepaired && wanted.reason().isEmpty() ? "No reason given." : wanted.reason(),
+                isRepaired && wanted.reason().isEmpty() ? "No reason given." : reasonOf(wanted),
                 lease == null ? RecordFacts.NONE : lease.job().facts());
+    }
+
+    /** Quotes a reason that would mark the record as {@link QueueRecord#isUnreadable unreadable}. */
+    private static String reasonOf(Settling wanted) {
+        return wanted.reason().equals(QueueRecord.UNREADABLE) ? '"' + wanted.reason() + '"' : wanted.reason();
     }
 
     /**

@@ -16,6 +16,7 @@ import io.millrace.broker.queue.admin.DeadLetterTrigger;
 import io.millrace.broker.queue.admin.DeadLetters;
 import io.millrace.broker.queue.admin.FinishedMessages;
 import io.millrace.broker.queue.admin.QueueAdmin;
+import io.millrace.broker.queue.admin.ShareRetention;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -39,6 +40,9 @@ public final class BackgroundWork {
         freeFinishedMessages(host.config(), core, role.own().shards(), tasks);
         reconcile(host, role, core, tasks);
         copyDeadLetters(host, core.queues().deadLetters());
+        ShareRetention retention =
+                new ShareRetention(core.partitions(), core.queues().admin().nanos());
+        host.newTasks("share retention").every("share-retention", RECONCILE_EVERY, retention::run);
         warnOfMissingListeners(host.view(), tasks);
         checkOpenFiles(host.connectionBudget(), tasks);
     }

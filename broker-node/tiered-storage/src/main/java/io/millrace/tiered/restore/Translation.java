@@ -135,7 +135,8 @@ record Translation(ClusterImage source, RestoreRow restore) {
                                 queue.atStart(),
                                 queue.settings(),
                                 queue.group(),
-                                queue.mirrored()));
+                                queue.mirrored(),
+                                queue.share()));
             }
         }
         return queues;

@@ -17,6 +17,7 @@ import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.QueueDispatch;
+import io.millrace.broker.queue.source.RecordSource;
 import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -128,7 +129,7 @@ public record QueueAdmin(
     }
 
     private void finishCreation(Topic topic, QueueEntry queue, long deadlineNanos) {
-        onShards(topic, queue, new QueueChange.Attach(queue.atStart()), deadlineNanos);
+        new QueueStart(this, topic, queue).attach(deadlineNanos);
         metadata.topics().putQueue(topic.id(), queue.withState(QueueEntry.State.LIVE));
         LOG.info("Created queue {} on topic {} (id {})", queue.name(), topic.qualifiedName(), queue.id());
     }
@@ -358,7 +359,7 @@ public record QueueAdmin(
                         Topic.resource(known.topic().name(), number),
                         "The queue has not been created on this partition yet.");
             }
-            return new Standing(number, null, leader, mark, status.backlogEnd());
+            return new Standing(number, null, leader, mark, RecordSource.backlogEnd(known.queue(), status));
         } catch (FaultException e) {
             return new Standing(number, e.fault(), leader, QueueMark.NOTHING, 0);
         }

@@ -47,6 +47,7 @@ final class RecordReading {
     final List<Long> unreadable = new ArrayList<>();
 
     private final Place place;
+    private final Isolation isolation;
     private final ReadMemory memory;
     private final LongPredicate isWanted;
     private final boolean awaitsLostBlocks;
@@ -57,8 +58,10 @@ final class RecordReading {
     private boolean hasAdvanced;
 
     /** @param awaitsLostBlocks whether a missing or damaged block of the object store counts as an outage */
-    RecordReading(Place place, ReadMemory memory, LongPredicate isWanted, boolean awaitsLostBlocks) {
+    RecordReading(
+            Place place, Isolation isolation, ReadMemory memory, LongPredicate isWanted, boolean awaitsLostBlocks) {
         this.place = place;
+        this.isolation = isolation;
         this.memory = memory;
         this.isWanted = isWanted;
         this.awaitsLostBlocks = awaitsLostBlocks;
@@ -87,7 +90,7 @@ final class RecordReading {
             if (read != null) {
                 decode(read);
                 memory.remove(read.batches().capacity());
-                isLast = !isFull && (next == from || next >= read.status().lastStableOffset());
+                isLast = !isFull && (next == from || next >= isolation.end(read.status()));
             }
         } catch (FaultException e) {
             skip(e);
@@ -104,20 +107,18 @@ final class RecordReading {
         }
         ReadBatches read;
         try {
-            read = place.shard().readWithin(place.id(), next, room, Isolation.COMMITTED);
+            read = place.shard().readWithin(place.id(), next, room, isolation);
         } finally {
             memory.remove(room);
         }
-        if (!read.batches().hasRemaining()
-                && read.nextOffset() == next
-                && next < read.status().lastStableOffset()) {
+        if (!read.batches().hasRemaining() && read.nextOffset() == next && next < isolation.end(read.status())) {
             // The first batch is larger than the room, and at most as large as its extent.
             ExtentRow extent = place.shard().queues().extent(place.id(), next);
             long atMost = extent == null ? room : extent.length();
             if (!take(atMost)) {
                 return null;
             }
-            read = place.shard().read(place.id(), next, room, Isolation.COMMITTED);
+            read = place.shard().read(place.id(), next, room, isolation);
             memory.remove(atMost);
         }
         return take(read.batches().capacity()) ? read : null;

@@ -4,6 +4,8 @@ import com.google.common.base.Suppliers;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.record.LogRecord;
+import io.millrace.replication.Isolation;
+import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.queue.OffsetRuns;
 import java.util.HashMap;
@@ -13,6 +15,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads records of a partition for a queue. Each read is bounded in bytes, and runs in {@link RecordLoader}, since it
@@ -36,6 +39,21 @@ public record RecordSource(Place place, UUID queue) {
     /** Returns a number that rises when records of the partition are erased or compacted. Does not block. */
     public long version() {
         return place.shard().table().replacements(place.id());
+    }
+
+    /** Returns the offset up to which the length of a queue counts. */
+    public static long backlogEnd(@Nullable QueueEntry queue, PartitionStatus status) {
+        boolean hasOpenRecords =
+                isolation(queue) == Isolation.UNCOMMITTED && status.lastStableOffset() < status.logEnd();
+        return hasOpenRecords ? status.logEnd() : status.backlogEnd();
+    }
+
+    private static Isolation isolation(@Nullable QueueEntry queue) {
+        return queue != null && queue.share().readsUncommitted() ? Isolation.UNCOMMITTED : Isolation.COMMITTED;
+    }
+
+    private Isolation isolation() {
+        return isolation(place.topic().queueWithId(queue));
     }
 
     /** Returns the offset below which records are trimmed. Does not block. */
@@ -67,7 +85,7 @@ public record RecordSource(Place place, UUID queue) {
     /** Reads the next records from an offset on, without checking which are settled. */
     public FoundRecords read(long from, QueueEntry.Settings settings, ReadMemory memory) {
         long version = version();
-        RecordReading read = new RecordReading(place, memory, any -> true, true);
+        RecordReading read = new RecordReading(place, isolation(), memory, any -> true, true);
         read.step(from);
         return new FoundRecords(
                 from,
@@ -101,12 +119,17 @@ public record RecordSource(Place place, UUID queue) {
 
     /** Reads the records at some offsets, the lowest first, as far as the memory of one read allows. */
     public Selected get(NavigableSet<Long> offsets, ReadMemory memory) {
-        return select(offsets, new RecordReading(place, memory, offsets::contains, true));
+        return select(offsets, new RecordReading(place, isolation(), memory, offsets::contains, true));
+    }
+
+    /** As {@link #get}, for records that a scan has found. They stay readable when the queue's isolation changes. */
+    public Selected getFound(NavigableSet<Long> offsets, ReadMemory memory) {
+        return select(offsets, new RecordReading(place, Isolation.UNCOMMITTED, memory, offsets::contains, true));
     }
 
     /** As {@link #get}, but does not wait for a lost pack, because a dead message must not delay the later ones. */
     public Selected getDead(NavigableSet<Long> offsets, ReadMemory memory) {
-        return select(offsets, new RecordReading(place, memory, offsets::contains, false));
+        return select(offsets, new RecordReading(place, isolation(), memory, offsets::contains, false));
     }
 
     private Selected select(NavigableSet<Long> offsets, RecordReading read) {

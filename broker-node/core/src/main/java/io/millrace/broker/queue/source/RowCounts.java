@@ -19,10 +19,14 @@ public record RowCounts(Place place, UUID queue) {
     public long logEnd() {
         try {
             PartitionStatus status = place.shard().partition(place.id());
-            return status == null ? 0 : status.backlogEnd();
+            return status == null ? 0 : backlogEnd(status);
         } catch (FaultException e) {
             return 0;
         }
+    }
+
+    private long backlogEnd(PartitionStatus status) {
+        return RecordSource.backlogEnd(place.topic().queueWithId(queue), status);
     }
 
     /** Counts a queue that is not loaded. All its unfinished messages are ready. */
@@ -31,7 +35,7 @@ public record RowCounts(Place place, UUID queue) {
         long from = keepsLeasedInPurge ? 0 : mark.orders().purgedTo();
         return stats(
                 mark,
-                unsettled(mark, from, place.status().backlogEnd())
+                unsettled(mark, from, backlogEnd(place.status()))
                         + mark.counts().returned());
     }
 

@@ -14,17 +14,25 @@ import java.util.UUID;
  *     share group uses it
  */
 public record QueueEntry(
-        UUID id, String name, State state, boolean atStart, Settings settings, String group, boolean mirrored) {
+        UUID id,
+        String name,
+        State state,
+        boolean atStart,
+        Settings settings,
+        String group,
+        boolean mirrored,
+        ShareRules share) {
     /** Thousands of queues have the same settings, in memory once. */
     private static final Interner<Settings> SETTINGS = Interners.newWeakInterner();
 
     public QueueEntry {
         settings = SETTINGS.intern(settings);
+        share = share.equals(ShareRules.DEFAULT) ? ShareRules.DEFAULT : share;
     }
 
     /** Creates a queue that no link copies. */
     public QueueEntry(UUID id, String name, State state, boolean atStart, Settings settings, String group) {
-        this(id, name, state, atStart, settings, group, false);
+        this(id, name, state, atStart, settings, group, false, ShareRules.DEFAULT);
     }
 
     /** Creates a queue that belongs to no share group. */
@@ -129,24 +137,32 @@ public record QueueEntry(
     }
 
     public QueueEntry withName(String next) {
-        return new QueueEntry(id, next, state, atStart, settings, group, mirrored);
+        return new QueueEntry(id, next, state, atStart, settings, group, mirrored, share);
     }
 
     public QueueEntry withState(State next) {
-        return new QueueEntry(id, name, next, atStart, settings, group, mirrored);
+        return new QueueEntry(id, name, next, atStart, settings, group, mirrored, share);
     }
 
     public QueueEntry withSettings(Settings next) {
-        return new QueueEntry(id, name, state, atStart, next, group, mirrored);
+        return new QueueEntry(id, name, state, atStart, next, group, mirrored, share);
+    }
+
+    public QueueEntry withShare(ShareRules next) {
+        return new QueueEntry(id, name, state, atStart, settings, group, mirrored, next);
+    }
+
+    public boolean isOfShareGroup() {
+        return !group.isEmpty();
     }
 
     public QueueEntry withMirrored(boolean next) {
-        return new QueueEntry(id, name, state, atStart, settings, group, next);
+        return new QueueEntry(id, name, state, atStart, settings, group, next, share);
     }
 
     /** Returns the queue as a link's copy, which starts at the oldest record and is inactive until its promotion. */
     public QueueEntry asCopy() {
-        return new QueueEntry(id, name, state, true, settings, group, true);
+        return new QueueEntry(id, name, state, true, settings, group, true, share);
     }
 
     /** Whether the queue may deliver, expire and dead-letter messages. */

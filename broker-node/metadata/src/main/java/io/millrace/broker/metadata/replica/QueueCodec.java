@@ -3,6 +3,7 @@ package io.millrace.broker.metadata.replica;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
+import io.millrace.broker.metadata.image.ShareRules;
 import io.millrace.internal.v1.BackoffKind;
 import io.millrace.internal.v1.QueueRow;
 import io.millrace.internal.v1.QueueState;
@@ -25,6 +26,9 @@ public final class QueueCodec {
                 .setAtStart(queue.atStart())
                 .setGroup(queue.group())
                 .setMirrored(queue.mirrored())
+                .setMaxLeases(queue.share().maxLeases())
+                .setReadsUncommitted(queue.share().readsUncommitted())
+                .setStartMillis(queue.share().startMillis())
                 .setLeaseMillis(settings.leaseMillis())
                 .setMaxFailures(settings.maxFailures())
                 .setKeyed(settings.keyed())
@@ -75,6 +79,7 @@ public final class QueueCodec {
                         new QueueLimits(row.getTtlMillis(), row.getMaxMessages(), row.getMaxBytes(), row.getDiscard()),
                         row.getDeadLetterTopic()),
                 row.getGroup(),
-                row.getMirrored());
+                row.getMirrored(),
+                new ShareRules(row.getMaxLeases(), row.getReadsUncommitted(), row.getStartMillis()));
     }
 }

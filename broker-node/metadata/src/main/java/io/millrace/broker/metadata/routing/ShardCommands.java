@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.routing;
 
+import com.google.common.collect.Maps;
 import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.PeerHandlers;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -308,6 +309,15 @@ public final class ShardCommands {
 
     /** Returns the offsets and sizes of some of a topic's partitions, by number, from the leaders of their shards. */
     public Map<Integer, Bounds> bounds(Topic topic, Numbers wanted, long deadlineNanos) {
+        return boundsSince(topic, wanted, 0, deadlineNanos);
+    }
+
+    /** Returns for each partition the first offset with a timestamp or a later one, or else its end. Needs formats 4. */
+    public Map<Integer, Long> offsetsAt(Topic topic, long timestampMillis, long deadlineNanos) {
+        return Maps.transformValues(boundsSince(topic, Numbers.ALL, timestampMillis, deadlineNanos), Bounds::logStart);
+    }
+
+    private Map<Integer, Bounds> boundsSince(Topic topic, Numbers wanted, long sinceMillis, long deadlineNanos) {
         return router.run(deadlineNanos, image -> {
             Topic now = Partitions.asOf(image, topic);
             boolean areAllCreated =
@@ -322,6 +332,7 @@ public final class ShardCommands {
                                 .setTopicId(IdBytes.of(topic.id()))
                                 .setFrom(wanted.from())
                                 .setTo(wanted.to())
+                                .setSinceMillis(sinceMillis)
                                 .build();
                         List<Integer> expected = areAllCreated ? numbers : List.of();
                         all.putAll(leaders.call(
@@ -372,7 +383,11 @@ public final class ShardCommands {
             RetentionOutlook retention = led.starts().outlook(status.id());
             PartitionBounds.Builder bounds = response.addPartitionsBuilder()
                     .setNumber(status.id().number())
-                    .setLogStart(led.starts().first(status.id()))
+                    .setLogStart(
+                            request.getSinceMillis() > 0
+                                    ? led.offsetAtTime(status.id(), request.getSinceMillis())
+                                            .offset()
+                                    : led.starts().first(status.id()))
                     .setLogEnd(status.logEnd())
                     .setRecords(status.records())
                     .setBytes(status.bytes())

@@ -49,8 +49,9 @@ final class WorkQueueCommands {
         }
         for (Partition partition : partitions) {
             // Open records count as not published yet: a new queue receives them, and a purge leaves them.
-            boolean skipsRecords =
-                    command.change() instanceof QueueChange.Attach || command.change() instanceof QueueChange.Purge;
+            boolean skipsRecords = (command.change() instanceof QueueChange.Attach attach
+                            && attach.offset().isEmpty())
+                    || command.change() instanceof QueueChange.Purge;
             result = QueueCommands.apply(
                     partition.handle(),
                     command.queue(),

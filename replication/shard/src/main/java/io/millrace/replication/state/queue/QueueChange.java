@@ -3,6 +3,7 @@ package io.millrace.replication.state.queue;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +19,19 @@ public sealed interface QueueChange {
     /**
      * Creates the queue's state on this partition; if the state exists, nothing changes. Answers
      * {@link QueueResult.Attached}.
+     *
+     * @param offset if present, the queue starts at the nearest offset of the log instead; needs formats 4
      */
-    record Attach(boolean atStart) implements QueueChange {}
+    record Attach(boolean atStart, OptionalLong offset) implements QueueChange {
+        /** Starts at the log start, or else at the last stable offset. */
+        public Attach(boolean atStart) {
+            this(atStart, OptionalLong.empty());
+        }
+
+        public static Attach at(long offset) {
+            return new Attach(false, OptionalLong.of(offset));
+        }
+    }
 
     /** Deletes all state of the queue on the partition. Answers {@link QueueResult.Detached}. */
     record Detach() implements QueueChange {}
@@ -244,8 +256,16 @@ public sealed interface QueueChange {
      */
     record Postpone(Delayed record, long wasDueMicros, boolean isCancelled) implements QueueChange {}
 
-    /** Discards dead and expired records permanently. Answers {@link QueueResult.Forgotten}. */
-    record Forget(List<Long> offsets) implements QueueChange {
+    /**
+     * Discards dead and expired records permanently. Answers {@link QueueResult.Forgotten}.
+     *
+     * @param countsAsExpired retention has deleted the records; needs formats 4
+     */
+    record Forget(List<Long> offsets, boolean countsAsExpired) implements QueueChange {
+        public Forget(List<Long> offsets) {
+            this(offsets, false);
+        }
+
         public Forget {
             offsets = List.copyOf(offsets);
         }

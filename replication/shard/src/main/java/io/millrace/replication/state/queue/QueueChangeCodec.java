@@ -30,6 +30,7 @@ import io.millrace.replication.state.queue.QueueChange.Retired;
 import io.millrace.replication.state.queue.QueueChange.Settlement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,7 @@ public final class QueueChangeCodec {
     public static void encode(QueueChange change, QueueCommand.Builder out) {
         if (change instanceof QueueChange.Attach attach) {
             out.setAttach(AttachQueue.newBuilder().setAtStart(attach.atStart()));
+            attach.offset().ifPresent(out.getAttachBuilder()::setOffset);
         } else if (change instanceof QueueChange.Detach) {
             out.setDetach(DetachQueue.getDefaultInstance());
         } else if (change instanceof QueueChange.Reset reset) {
@@ -97,7 +99,8 @@ public final class QueueChangeCodec {
                     .setKeepsDelayed(purge.keepsDelayed())
                     .setWritesRuns(purge.writesRuns()));
         } else if (change instanceof QueueChange.Forget forget) {
-            out.setForget(ForgetRecords.newBuilder().addAllOffsets(forget.offsets()));
+            out.setForget(
+                    ForgetRecords.newBuilder().addAllOffsets(forget.offsets()).setExpired(forget.countsAsExpired()));
         } else if (change instanceof QueueChange.Park park) {
             out.setPark(park(park));
         } else if (change instanceof QueueChange.Postpone postpone) {
@@ -200,7 +203,12 @@ public final class QueueChangeCodec {
     /** Returns the change, or null if it comes from a newer version or is invalid. */
     public static @Nullable QueueChange decode(QueueCommand in) {
         return switch (in.getChangeCase()) {
-            case ATTACH -> new QueueChange.Attach(in.getAttach().getAtStart());
+            case ATTACH ->
+                new QueueChange.Attach(
+                        in.getAttach().getAtStart(),
+                        in.getAttach().hasOffset()
+                                ? OptionalLong.of(in.getAttach().getOffset())
+                                : OptionalLong.empty());
             case DETACH -> new QueueChange.Detach();
             case RESET_TO -> new QueueChange.Reset(in.getResetTo());
             case IMPORT_STATE -> imported(in.getImportState());
@@ -235,7 +243,9 @@ public final class QueueChangeCodec {
                         in.getPurge().getTo(),
                         in.getPurge().getKeepsDelayed(),
                         in.getPurge().getWritesRuns());
-            case FORGET -> new QueueChange.Forget(in.getForget().getOffsetsList());
+            case FORGET ->
+                new QueueChange.Forget(
+                        in.getForget().getOffsetsList(), in.getForget().getExpired());
             case PARK -> park(in.getPark());
             case POSTPONE ->
                 new QueueChange.Postpone(

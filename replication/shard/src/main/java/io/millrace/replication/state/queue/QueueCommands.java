@@ -79,6 +79,9 @@ public final class QueueCommands {
             return new QueueResult.Attached(false);
         }
         long start = attach.atStart() ? logStart : logEnd;
+        if (attach.offset().isPresent()) {
+            start = Math.max(logStart, Math.min(attach.offset().getAsLong(), logEnd));
+        }
         QueueRows.put(rows, keys, QueueMark.at(start));
         return new QueueResult.Attached(true);
     }

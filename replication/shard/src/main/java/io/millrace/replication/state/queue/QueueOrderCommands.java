@@ -38,6 +38,9 @@ final class QueueOrderCommands {
             QueueRecord record = open.find(offset);
             if (record.isAside()) {
                 open.move(record, QueueRecord.acked(offset, record.attempt()));
+                if (forget.countsAsExpired() && record.state() == State.DEAD) {
+                    open.count(QueueCounts.ONE_EXPIRED);
+                }
                 forgotten++;
             }
         }

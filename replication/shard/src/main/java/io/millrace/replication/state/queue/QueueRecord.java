@@ -29,6 +29,11 @@ public record QueueRecord(
     /** The reason with which the broker rejects a record that it cannot read. The text is stored, and never changes. */
     public static final String UNREADABLE = "The record cannot be read: it is damaged, or gone.";
 
+    /** Whether the broker has rejected the record because it could not read it. No worker can give that reason. */
+    public boolean isUnreadable() {
+        return state == State.DEAD && reason.equals(UNREADABLE);
+    }
+
     /** Returns the record with dates in place of shard times. */
     public QueueRecord dated(LongUnaryOperator dates) {
         return new QueueRecord(

@@ -1,0 +1,12 @@
+package io.millrace.broker.metadata.image;
+
+/**
+ * The rules that only the queue of a share group has. All but the default ones need formats 4.
+ *
+ * @param maxLeases the maximum number of leased records of a partition, or 0 for no limit
+ * @param readsUncommitted records of open and aborted transactions are delivered too
+ * @param startMillis if positive, the queue starts at the first record with this timestamp or a later one
+ */
+public record ShareRules(int maxLeases, boolean readsUncommitted, long startMillis) {
+    public static final ShareRules DEFAULT = new ShareRules(0, false, 0);
+}
