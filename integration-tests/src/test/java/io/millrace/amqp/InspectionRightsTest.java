@@ -16,6 +16,7 @@ import io.millrace.client.QueueInspector.View;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class InspectionRightsTest {
     @Test
     void aForgedHistoryReachesOnlyQueuesThatTheOperatorMayWrite(@TempDir Path directory) throws Exception {
-        try (SecuredAmqp secured = new SecuredAmqp(directory)) {
+        try (SecuredAmqp secured = new SecuredAmqp(directory, "audit.file=" + directory.resolve("audit.log"))) {
             secured.user("root", true);
             secured.user("ann", false);
             try (Connection connection = secured.clients("root", SecuredBroker.PASSWORD, true)
@@ -71,6 +72,13 @@ final class InspectionRightsTest {
                         .isOne();
                 assertThat(channel.basicGet("payments", true).getEnvelope().getExchange())
                         .isEmpty();
+                List<String> audited = Files.readAllLines(directory.resolve("audit.log"));
+                assertThat(audited).anySatisfy(line -> assertThat(line).contains("WRITE", "queue/payments", "refused"));
+                assertThat(audited)
+                        .filteredOn(line -> line.contains("return dead letters: 1 message"))
+                        .satisfiesExactly(
+                                line -> assertThat(line).contains("failed", "NOT_AUTHORIZED"),
+                                line -> assertThat(line).contains("allowed"));
             }
         }
     }

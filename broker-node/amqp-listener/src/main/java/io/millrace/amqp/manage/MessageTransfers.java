@@ -85,7 +85,10 @@ record MessageTransfers(Services services, BlockingCalls calls, EventLoopGroup l
         }
         Tenant tenant = services.admission().tenant(caller);
         tenant.requireStorage();
-        charge(tenant.newWriteThrottle(), (long) properties.length + message.body().length, QuotaKind.BYTES_IN);
+        charge(
+                tenant.newWriteThrottle(),
+                ((long) properties.length + message.body().length) * envelope.copies(),
+                QuotaKind.BYTES_IN);
         Grant memory = calls.admit(caller, services.publisher().lane(), envelope.bytes() + message.body().length);
         CompletableFuture<Boolean> stored = new CompletableFuture<>();
         services.publisher().publish(envelope, message.body(), fault -> {

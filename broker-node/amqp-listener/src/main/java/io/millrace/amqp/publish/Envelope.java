@@ -137,6 +137,11 @@ public record Envelope(AmqpExchanges exchanges, Head head, List<Target> targets,
         return !targets.isEmpty() || !replies.isEmpty();
     }
 
+    /** Returns how often the message counts against a quota: once for each queue, and at least once. */
+    public int copies() {
+        return Math.max(1, targets.size());
+    }
+
     /** Whether the message is a request that expects a direct reply. */
     public boolean wantsDirectReply() {
         return ReplyAddress.PSEUDO_QUEUE.equals(head.read().replyTo());

@@ -173,6 +173,11 @@ public final class Publisher {
                             .route(envelope.exchanges())
                     : null;
             if (letter != null && letter.isRouted()) {
+                // The publisher has paid for the refused copy, and its next message waits for the others.
+                core.admission()
+                        .tenant(Caller.BROKER.in(queue.topic().namespace()))
+                        .newCopyThrottle()
+                        .charge(((long) message.properties().length + message.body().length) * (letter.copies() - 1));
                 publish(letter, message.body(), refusers, failure -> stored.accept(failure == null ? fault : failure));
             } else {
                 stored.accept(fault);

@@ -11,7 +11,7 @@ import java.util.Collection;
  * all of them, so the limit does not depend on one broker's heap.
  */
 public final class RoutingMemory {
-    private static final long MAX_BYTES = 48 << 20;
+    static final long MAX_BYTES = 48 << 20;
 
     /** An estimate for each word of a topic pattern. */
     private static final int WORD_BYTES = 100;

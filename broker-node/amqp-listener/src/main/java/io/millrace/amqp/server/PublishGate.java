@@ -47,6 +47,11 @@ final class PublishGate {
         }
     }
 
+    /** Charges the further copies of an admitted message. The next message waits for them. */
+    void chargeCopies(long bytes) {
+        throttle.charge(bytes);
+    }
+
     private boolean tryCharge(long bytes) {
         boolean hasTurn = throttle.acquire(bytes, () -> connection.loop().execute(() -> resume(bytes)));
         if (hasTurn) {

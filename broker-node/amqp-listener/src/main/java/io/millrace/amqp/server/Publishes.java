@@ -253,6 +253,9 @@ final class Publishes {
 
     /** Moves the complete message to the heap. */
     private Routed take(Route route, @Nullable Grant grant) {
+        connection
+                .publishGate()
+                .chargeCopies(assembly.expectedBytes() * (route.envelope().copies() - 1));
         byte[] body = !route.envelope().isRouted() && !route.isReturned() ? new byte[0] : assembly.takeBody();
         drop();
         return new Routed(route, body, grant);

@@ -14,6 +14,7 @@ import io.millrace.amqp.route.RouteExplainer;
 import io.millrace.amqp.route.RouteTable;
 import io.millrace.amqp.route.RoutedMessage;
 import io.millrace.amqp.route.RoutingMemory;
+import io.millrace.amqp.route.RoutingShares;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.Names;
@@ -28,7 +29,6 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.fields.Fields;
 import io.millrace.management.RouteReport;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -82,8 +82,8 @@ public final class AmqpExchanges {
         return core.partitions().image().exchanges(namespace);
     }
 
-    private Collection<ExchangeSet> allStored() {
-        return core.partitions().image().namespaces().exchanges().values();
+    private RoutingShares shares() {
+        return new RoutingShares(core.partitions().image(), namespace);
     }
 
     private String named(String exchange) {
@@ -205,7 +205,7 @@ public final class AmqpExchanges {
         beforeCreation.run();
         return change(name, () -> {
             checkFormats(entry);
-            RoutingMemory.check(allStored(), RoutingMemory.of(entry));
+            shares().checkExchange(RoutingMemory.of(entry));
             try {
                 core.metadata().namespaces().put(namespace, entry);
             } catch (FaultException e) {
@@ -325,7 +325,7 @@ public final class AmqpExchanges {
         }
         return change(method.destination(), () -> {
             if (method.isAdded()) {
-                RoutingMemory.check(allStored(), source == null ? 0 : RoutingMemory.of(source, binding));
+                shares().checkBinding(source == null ? 0 : RoutingMemory.of(source, binding));
                 core.metadata().namespaces().bind(namespace, method.source(), binding);
             } else {
                 core.metadata().namespaces().unbind(namespace, method.source(), binding);

@@ -1,5 +1,6 @@
 package io.millrace.broker.group;
 
+import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
@@ -65,7 +66,11 @@ public record GroupAdmin(
     }
 
     /** The result of resetting a position, or in a dry run the expected one. */
-    public record Reset(String topic, PositionStanding standing) {}
+    public record Reset(String topic, PositionStanding standing) {
+        private Audit.Result audited() {
+            return Audit.Result.of(topic + "/" + standing.partition().number(), standing.fault());
+        }
+    }
 
     /**
      * Resets positions, also while members are active. Their owners are fenced, and are then assigned the same
@@ -85,7 +90,9 @@ public record GroupAdmin(
         }
         return caller.change(Operation.READ, Resource.group(name))
                 .with("reset " + selection + " to " + start + " " + value)
-                .get(() -> resetSelected(caller, name, selection, start, value, false, deadlineNanos));
+                .getItems(
+                        () -> resetSelected(caller, name, selection, start, value, false, deadlineNanos),
+                        results -> Audit.Result.joined(results.stream().map(Reset::audited)));
     }
 
     private List<Reset> resetSelected(

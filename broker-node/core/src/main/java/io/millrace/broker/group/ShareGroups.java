@@ -3,6 +3,7 @@ package io.millrace.broker.group;
 import com.google.common.util.concurrent.Striped;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
@@ -17,6 +18,7 @@ import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.share.ShareQueues;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.GroupMembers;
 import io.millrace.replication.state.Group;
@@ -24,6 +26,7 @@ import io.millrace.replication.state.row.MembersRow;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -189,17 +192,34 @@ public final class ShareGroups {
         Change change = caller.change(Operation.READ, Resource.group(name)).with("reset offsets");
         offsets.keySet().forEach(topic -> caller.requireTopic(Operation.READ, topic));
         QualifiedName group = caller.qualify(name);
-        change.run(() -> whileEmpty(group, deadlineNanos, () -> {
-            offsets.forEach((topic, some) -> reset(prepare(group, topic, deadlineNanos), some, deadlineNanos));
-            return true;
-        }));
+        Map<String, @Nullable Fault> faults = new LinkedHashMap<>();
+        var unused = change.getItems(
+                () -> whileEmpty(group, deadlineNanos, () -> {
+                    offsets.forEach((topic, some) -> reset(group, topic, some, faults, deadlineNanos));
+                    return true;
+                }),
+                done -> Audit.Result.joined(
+                        faults.entrySet().stream().map(one -> Audit.Result.of(one.getKey(), one.getValue()))));
+        for (Fault fault : faults.values()) {
+            if (fault != null) {
+                throw fault.asException();
+            }
+        }
     }
 
-    private void reset(Named queue, Map<Integer, Long> offsets, long deadlineNanos) {
-        for (PositionStanding result : queues.reset(queue, offsets, deadlineNanos)) {
-            if (result.fault() != null) {
-                throw result.fault().asException();
+    /** @param faults receives the result of each partition, or the fault of the whole topic */
+    private void reset(
+            QualifiedName group,
+            String topic,
+            Map<Integer, Long> offsets,
+            Map<String, @Nullable Fault> faults,
+            long deadlineNanos) {
+        try {
+            for (PositionStanding result : queues.reset(prepare(group, topic, deadlineNanos), offsets, deadlineNanos)) {
+                faults.put(topic + "/" + result.partition().number(), result.fault());
             }
+        } catch (FaultException e) {
+            faults.put(topic, e.fault());
         }
     }
 
@@ -208,16 +228,21 @@ public final class ShareGroups {
         Change change = caller.change(Operation.DELETE, Resource.group(name)).with("delete offsets");
         topics.forEach(topic -> caller.requireTopic(Operation.READ, topic));
         QualifiedName group = caller.qualify(name);
-        return change.get(() -> whileEmpty(group, deadlineNanos, () -> {
-            Map<String, UUID> deleted = new HashMap<>();
-            for (Named queue : queues.of(group)) {
-                if (topics.contains(queue.topic().name())) {
-                    queues.delete(queue, deadlineNanos);
-                    deleted.put(queue.topic().name(), queue.topic().id());
-                }
-            }
-            return deleted;
-        }));
+        return change.getItems(
+                () -> whileEmpty(group, deadlineNanos, () -> {
+                    Map<String, UUID> deleted = new HashMap<>();
+                    for (Named queue : queues.of(group)) {
+                        if (topics.contains(queue.topic().name())) {
+                            queues.delete(queue, deadlineNanos);
+                            deleted.put(queue.topic().name(), queue.topic().id());
+                        }
+                    }
+                    return deleted;
+                }),
+                deleted -> Audit.Result.joined(topics.stream()
+                        .map(topic -> deleted.containsKey(topic)
+                                ? Audit.Result.allowed(topic)
+                                : Audit.Result.failed(topic))));
     }
 
     private <T> T whileEmpty(QualifiedName name, long deadlineNanos, Supplier<T> change) {

@@ -326,7 +326,7 @@ public final class QueueDispatch {
      * for {@link #count}.
      */
     public CompletableFuture<Long> purge(Caller caller, String queue) {
-        caller.require(Operation.ALTER, Resource.queue(queue));
+        caller.check(Operation.ALTER, Resource.queue(queue));
         Topic topic = topic(partitions, caller.qualify(queue));
         QueueEntry entry = activeEntry(topic, queue);
         return thread.call(() -> {

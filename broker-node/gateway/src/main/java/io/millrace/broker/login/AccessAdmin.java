@@ -16,7 +16,9 @@ import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.TokenText;
 import io.millrace.broker.access.User;
+import io.millrace.broker.metadata.image.AccessChanges;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.quota.SharedLimit;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.name.Namespace;
 import io.millrace.common.Faults;
@@ -331,7 +333,7 @@ public final class AccessAdmin {
             caller.check(Operation.ALTER, covering(caller, Operation.ALTER, Resource.namespace(caller.namespace())));
         }
         // Both rights are checked before anything is changed.
-        Runnable adding = audited(caller, "add", added, () -> putRules(added));
+        Runnable adding = audited(caller, "add", added, () -> putRules(caller, added));
         Runnable removing =
                 audited(caller, "remove", removed, () -> metadata.access().removeRules(removed));
         adding.run();
@@ -354,7 +356,7 @@ public final class AccessAdmin {
         return () -> change.run(work);
     }
 
-    private void putRules(Collection<Rule> rules) {
+    private void putRules(Caller caller, Collection<Rule> rules) {
         for (Rule rule : rules) {
             String fault = rule.fault();
             if (fault != null) {
@@ -364,7 +366,25 @@ public final class AccessAdmin {
                 Formats.require(Formats.THIRD, metadata.image(), "A rule with this name or subject");
             }
         }
+        if (!caller.may(Operation.ALTER, Resource.CLUSTER)) {
+            checkShares(rules);
+        }
         metadata.access().putRules(rules);
+    }
+
+    /** Keeps those who manage the rules of one namespace from using up the rules of the cluster. */
+    private void checkShares(Collection<Rule> added) {
+        Set<Rule> all = new HashSet<>(image().storedRules());
+        Set<Namespace> growing =
+                added.stream().filter(all::add).map(Rule::namespace).collect(Collectors.toSet());
+        for (Namespace namespace : growing) {
+            if (metadata.image().hasShares(namespace)) {
+                long own = all.stream()
+                        .filter(rule -> rule.namespace().equals(namespace))
+                        .count();
+                new SharedLimit("rules", AccessChanges.MAX_RULES).check(namespace, own, all.size() - own);
+            }
+        }
     }
 
     /** Returns the rules of the namespaces that the caller may describe; all rules if it may describe the cluster. */

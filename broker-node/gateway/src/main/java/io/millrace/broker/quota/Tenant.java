@@ -23,6 +23,11 @@ public record Tenant(QuotaManager quotas, QuotaEntity user, QuotaEntity namespac
         return newThrottle(QuotaKind.BYTES_IN);
     }
 
+    /** Returns a throttle for the copies that the broker makes in the namespace, which belong to no user. */
+    public Throttle newCopyThrottle() {
+        return new Throttle(quotas.rates, List.of(namespace.key(QuotaKind.BYTES_IN)));
+    }
+
     public Throttle newReadThrottle() {
         return newThrottle(QuotaKind.BYTES_OUT);
     }
@@ -35,6 +40,15 @@ public record Tenant(QuotaManager quotas, QuotaEntity user, QuotaEntity namespac
     /** Whether the namespace has reached its quota of stored bytes. */
     public boolean isFull() {
         return storageFault() != null;
+    }
+
+    /**
+     * Whether a message may move from one queue to another. Its first copy is freed only after the second is stored, so a
+     * full namespace may use its quota twice for that. Otherwise no consumer could ever free it.
+     */
+    public boolean hasRoomToMove() {
+        Long limit = quotas.rates.quotas().limit(namespace.key(QuotaKind.STORED_BYTES));
+        return limit == null || quotas.stored.of(namespace.name()).orElse(0) / 2 < limit;
     }
 
     /** @throws io.millrace.error.FaultException QUOTA_EXCEEDED if the namespace is full */

@@ -1,5 +1,15 @@
 package io.millrace.broker.access;
 
+import io.millrace.error.Effect;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
 /** Receives the decisions about users, and the results of their changes, to record them. Thread safe; must not block. */
 public interface Audit {
     Audit NONE = (caller, operation, resource, result) -> {};
@@ -28,5 +38,37 @@ public interface Audit {
     record Result(Outcome outcome, String detail, String error) {
         public static final Result ALLOWED = new Result(Outcome.ALLOWED, "", "");
         public static final Result REFUSED = new Result(Outcome.REFUSED, "", "");
+
+        public static Result allowed(String detail) {
+            return new Result(Outcome.ALLOWED, detail, "");
+        }
+
+        public static Result failed(String detail) {
+            return new Result(Outcome.FAILED, detail, "");
+        }
+
+        /** @param fault null: the change was made */
+        public static Result of(String detail, @Nullable Fault fault) {
+            if (fault == null) {
+                return allowed(detail);
+            }
+            // A change of several steps that loses a shard's leader is completed later, by the reconciliation.
+            boolean mayHaveEffect = fault.effect() == Effect.UNKNOWN || fault.code() == ErrorCode.SHARD_UNAVAILABLE;
+            return new Result(
+                    mayHaveEffect ? Outcome.UNKNOWN : Outcome.FAILED,
+                    detail,
+                    fault.code().name());
+        }
+
+        /** Joins the results that differ only in their details, so that the partitions of a request take few lines. */
+        public static List<Result> joined(Stream<Result> items) {
+            Map<Result, StringJoiner> details = new LinkedHashMap<>();
+            items.forEach(item -> details.computeIfAbsent(
+                            new Result(item.outcome, "", item.error), any -> new StringJoiner(", "))
+                    .add(item.detail));
+            return details.entrySet().stream()
+                    .map(one -> new Result(one.getKey().outcome, one.getValue().toString(), one.getKey().error))
+                    .toList();
+        }
     }
 }

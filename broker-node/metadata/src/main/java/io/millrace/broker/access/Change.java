@@ -1,13 +1,11 @@
 package io.millrace.broker.access;
 
 import com.google.common.base.Throwables;
-import io.millrace.broker.access.Audit.Outcome;
-import io.millrace.error.Effect;
-import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +68,28 @@ public final class Change {
         return result;
     }
 
+    /**
+     * Makes a change whose items succeed or fail separately. Each result gets a line, with its detail after that of the
+     * change. Without any result, the change counts as failed.
+     */
+    public <T> T getItems(Supplier<T> work, Function<T, List<Audit.Result>> items) {
+        T result = attempt(work);
+        reportItems(items.apply(result));
+        return result;
+    }
+
+    /** As {@link #getItems}, without blocking. */
+    public <T> CompletableFuture<T> startItems(
+            Supplier<CompletableFuture<T>> work, Function<T, List<Audit.Result>> items) {
+        return attempt(work).whenComplete((result, failure) -> {
+            if (failure == null) {
+                reportItems(items.apply(result));
+            } else {
+                report(failure);
+            }
+        });
+    }
+
     /** Starts the change. The returned future completes after the audit log has the result. */
     public <T> CompletableFuture<T> start(Supplier<? extends CompletableFuture<T>> work) {
         return attempt(work).whenComplete((result, failure) -> report(failure));
@@ -85,21 +105,18 @@ public final class Change {
     }
 
     private void report(@Nullable Throwable failure) {
-        Outcome outcome = Outcome.ALLOWED;
-        String error = "";
-        if (failure != null) {
-            Fault fault = faultOf(failure);
-            outcome = fault != null && mayHaveEffect(fault) ? Outcome.UNKNOWN : Outcome.FAILED;
-            error = fault == null ? "" : fault.code().name();
-        }
-        for (Part part : parts) {
-            caller.report(part.operation(), part.resource(), new Audit.Result(outcome, part.detail(), error));
-        }
+        Fault fault = failure == null ? null : faultOf(failure);
+        reportItems(List.of(failure != null && fault == null ? Audit.Result.failed("") : Audit.Result.of("", fault)));
     }
 
-    /** A change of several steps that loses a shard's leader is completed later, by the reconciliation. */
-    private static boolean mayHaveEffect(Fault fault) {
-        return fault.effect() == Effect.UNKNOWN || fault.code() == ErrorCode.SHARD_UNAVAILABLE;
+    private void reportItems(List<Audit.Result> items) {
+        for (Audit.Result item : items.isEmpty() ? List.of(Audit.Result.failed("nothing was changed")) : items) {
+            for (Part part : parts) {
+                String detail = item.detail().isEmpty() ? part.detail() : part.detail() + ": " + item.detail();
+                caller.report(
+                        part.operation(), part.resource(), new Audit.Result(item.outcome(), detail, item.error()));
+            }
+        }
     }
 
     private static @Nullable Fault faultOf(Throwable failure) {

@@ -10,6 +10,9 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.produce.PlainRecords.Plain;
 import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
 import io.millrace.management.wire.StoredMessages;
 import io.millrace.record.DeadLetterHeaders;
@@ -60,20 +63,21 @@ public record DeadLetterSources(QueueCore core, AmqpQueues amqp, Caller caller, 
     }
 
     /** Returns why letters cannot be returned, by their offsets. */
-    Map<Long, String> check(List<Letter> letters) {
-        Map<Long, String> problems = new HashMap<>();
+    Map<Long, Fault> check(List<Letter> letters) {
+        Map<Long, Fault> problems = new HashMap<>();
         letters.forEach(letter -> attempt(List.of(letter), problems, () -> source(letter)));
         return problems;
     }
 
     /** Publishes letters. Returns why they may not be stored, by their offsets. */
-    Map<Long, String> publish(List<Letter> letters) {
-        Map<Long, String> problems = new HashMap<>();
+    Map<Long, Fault> publish(List<Letter> letters) {
+        Map<Long, Fault> problems = new HashMap<>();
         Map<PartitionId, List<Letter>> byPartition = new HashMap<>();
         Map<Letter, CompletableFuture<?>> sent = new HashMap<>();
         for (Letter letter : letters) {
             attempt(List.of(letter), problems, () -> {
                 PartitionId source = source(letter);
+                core.loader().admission().tenant(caller).requireStorage();
                 if (letter.isNative()) {
                     byPartition
                             .computeIfAbsent(source, any -> new ArrayList<>())
@@ -93,11 +97,11 @@ public record DeadLetterSources(QueueCore core, AmqpQueues amqp, Caller caller, 
         return problems;
     }
 
-    private static void attempt(List<Letter> letters, Map<Long, String> problems, Runnable step) {
+    private static void attempt(List<Letter> letters, Map<Long, Fault> problems, Runnable step) {
         try {
             step.run();
         } catch (FaultException e) {
-            letters.forEach(letter -> problems.put(letter.offset(), e.fault().message()));
+            letters.forEach(letter -> problems.put(letter.offset(), e.fault()));
         }
     }
 
@@ -124,8 +128,11 @@ public record DeadLetterSources(QueueCore core, AmqpQueues amqp, Caller caller, 
     }
 
     private void requireWrite(Resource resource) {
-        if (!caller.may(Operation.WRITE, resource)) {
-            throw refusal("Returning the message requires the WRITE permission on " + resource + ".");
+        if (!caller.mayOrReport(Operation.WRITE, resource)) {
+            throw Faults.failed(
+                    ErrorCode.NOT_AUTHORIZED,
+                    resource.path(),
+                    "Returning the message requires the WRITE permission on " + resource + ".");
         }
     }
 
@@ -138,7 +145,7 @@ public record DeadLetterSources(QueueCore core, AmqpQueues amqp, Caller caller, 
         return topic;
     }
 
-    private void append(PartitionId partition, List<Letter> letters, Map<Long, String> problems) {
+    private void append(PartitionId partition, List<Letter> letters, Map<Long, Fault> problems) {
         Topic topic = core.admin().partitions().image().topic(partition.topic());
         if (topic == null) {
             throw refusal("The topic of the source queue was deleted.");
@@ -152,7 +159,7 @@ public record DeadLetterSources(QueueCore core, AmqpQueues amqp, Caller caller, 
             if (response.getResults(i).hasError()) {
                 problems.put(
                         letters.get(i).offset(),
-                        response.getResults(i).getError().getMessage());
+                        FaultCodec.decode(response.getResults(i).getError()));
             }
         }
     }

@@ -4,6 +4,7 @@ import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
@@ -15,8 +16,11 @@ import io.millrace.broker.queue.admin.DeadLetterSources.Letter;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.source.Loaded;
 import io.millrace.broker.queue.source.RecordSource;
+import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.quota.Throttle;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.management.wire.DeadMessageTally;
 import io.millrace.replication.state.ShardCommand.OnQueue;
@@ -31,6 +35,7 @@ import io.millrace.v1.ResolveDeadMessagesResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -67,8 +72,9 @@ public final class DeadMessageResolver {
             Caller caller, ResolveDeadMessagesRequest request, int partition, long deadlineNanos) {
         Named queue = core.admin().get(caller, request.getQueue());
         Resource resource = Resource.queue(request.getQueue());
+        Map<Audit.Result, Long> outcomes = new LinkedHashMap<>();
         Supplier<ResolveDeadMessagesResponse> pass =
-                () -> new Pass(caller, queue, request, partition, deadlineNanos).run();
+                () -> new Pass(caller, queue, request, partition, outcomes, deadlineNanos).run();
         if (request.getAction() != DeadMessageAction.DEAD_RETURN) {
             String detail = request.getAction() == DeadMessageAction.DEAD_REDRIVE ? "redrive" : "purge dead messages";
             return request.getDryRun()
@@ -82,10 +88,17 @@ public final class DeadMessageResolver {
         Formats.require(Formats.THIRD, core.admin().partitions().image(), "Returning dead letters");
         beginReturn(queue.queue());
         try {
-            return change.get(pass);
+            return change.getItems(pass, response -> audited(outcomes));
         } finally {
             endReturn(queue.queue());
         }
+    }
+
+    private static List<Audit.Result> audited(Map<Audit.Result, Long> outcomes) {
+        List<Audit.Result> results = new ArrayList<>();
+        outcomes.forEach(
+                (one, count) -> results.add(new Audit.Result(one.outcome(), count + " message(s)", one.error())));
+        return results.isEmpty() ? List.of(Audit.Result.allowed("0 message(s)")) : results;
     }
 
     private synchronized void beginReturn(QueueEntry queue) {
@@ -110,9 +123,21 @@ public final class DeadMessageResolver {
         private final MessageScan scan;
         private final RangeSet<Long> open = TreeRangeSet.create();
         private final DeadMessageTally tally = new DeadMessageTally();
+        private final Map<Audit.Result, Long> outcomes;
+        private final Throttle throttle;
         private boolean mayHaveWritten;
+        private boolean isThrottled;
 
-        Pass(Caller caller, Named queue, ResolveDeadMessagesRequest request, int partition, long deadlineNanos) {
+        /** @param outcomes receives the number of letters for each outcome of their return */
+        Pass(
+                Caller caller,
+                Named queue,
+                ResolveDeadMessagesRequest request,
+                int partition,
+                Map<Audit.Result, Long> outcomes,
+                long deadlineNanos) {
+            this.outcomes = outcomes;
+            this.throttle = core.loader().admission().tenant(caller).newWriteThrottle();
             this.caller = caller;
             this.queue = queue;
             this.request = request;
@@ -133,7 +158,7 @@ public final class DeadMessageResolver {
             LongSupplier nanos = core.admin().nanos();
             long endNanos = nanos.getAsLong() + WORK.toNanos();
             try {
-                while (!open.isEmpty() && nanos.getAsLong() - endNanos < 0) {
+                while (!open.isEmpty() && !isThrottled && nanos.getAsLong() - endNanos < 0) {
                     step();
                 }
             } catch (FaultException e) {
@@ -145,6 +170,8 @@ public final class DeadMessageResolver {
                                         + e.fault().message(),
                                 e)
                         : e;
+            } finally {
+                throttle.release();
             }
             tally.leave(open.asRanges().stream()
                     .map(range -> PartitionRange.newBuilder()
@@ -196,6 +223,20 @@ public final class DeadMessageResolver {
             }
         }
 
+        /** Charges the first letters to the caller's quota, and returns their number. The others are left to the next call. */
+        private int charge(List<Letter> letters) {
+            for (int i = 0; i < letters.size(); i++) {
+                int bytes = Delivery.sizeOf(letters.get(i).record());
+                isThrottled =
+                        i == 0 ? !throttle.acquireWithin(bytes, WORK.toNanos()).join() : !throttle.tryAcquire(bytes);
+                if (isThrottled) {
+                    return i;
+                }
+                throttle.charge(bytes);
+            }
+            return letters.size();
+        }
+
         /** Returns the offset below which all of the messages were handled. */
         private long returnLetters(List<QueueRecord> messages) {
             DeadLetterSources sources = new DeadLetterSources(core, amqp, caller, request.getQueue(), deadlineNanos);
@@ -212,11 +253,18 @@ public final class DeadMessageResolver {
                                         one.death().getQueue(), one.death().getReason()))
                                 .forEach(letters::add);
             }
+            int admitted = request.getDryRun() ? letters.size() : charge(letters);
+            if (admitted < letters.size()) {
+                end = letters.get(admitted).offset();
+                letters.subList(admitted, letters.size()).clear();
+            }
             mayHaveWritten |= !request.getDryRun() && !letters.isEmpty();
-            Map<Long, String> problems = request.getDryRun() ? sources.check(letters) : sources.publish(letters);
+            Map<Long, Fault> problems = request.getDryRun() ? sources.check(letters) : sources.publish(letters);
             List<QueueChange.Retired> stored = new ArrayList<>();
             for (Letter one : letters) {
-                tally.add(one.death().getQueue(), one.death().getReason(), problems.getOrDefault(one.offset(), ""));
+                Fault problem = problems.get(one.offset());
+                outcomes.merge(Audit.Result.of("", problem), 1L, Long::sum);
+                tally.add(one.death().getQueue(), one.death().getReason(), problem == null ? "" : problem.message());
                 if (!request.getDryRun() && !problems.containsKey(one.offset())) {
                     stored.add(new QueueChange.Retired(one.offset(), RecordFacts.NONE));
                 }

@@ -4,6 +4,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
@@ -60,6 +61,7 @@ public record QueueAdmin(
     private static final Logger LOG = LoggerFactory.getLogger(QueueAdmin.class);
     private static final long LONGEST_MILLIS = 12 * 3_600_000L;
     private static final int FARTHEST_AHEAD = 100_000;
+    private static final int MAX_FURTHER_QUEUES = 5_000;
 
     /** The AMQP listener stores a queue's dead-letter exchange as this setting of its topic. */
     private static final String DEAD_LETTER_EXCHANGE = "amqp.argument.x-dead-letter-exchange";
@@ -102,9 +104,28 @@ public record QueueAdmin(
     Named add(Caller caller, String name, String topicName, boolean fromStart, Settings settings, long deadlineNanos) {
         checkNew(caller, name, topicName, settings);
         Topic topic = partitions.topic(caller, topicName);
+        checkShare(topic);
         QueueEntry queue = new QueueEntry(newId(), name, QueueEntry.State.CREATING, fromStart, settings);
         add(topic, queue, deadlineNanos);
         return get(Caller.BROKER.in(caller.namespace()), name);
+    }
+
+    /** The first queue of a topic is covered by the limits of partitions. */
+    private void checkShare(Topic topic) {
+        ClusterImage image = partitions.image();
+        if (!topic.queues().isEmpty() && image.hasShares(topic.namespace())) {
+            long further = image.topics().withQueues().stream()
+                    .filter(one -> one.namespace().equals(topic.namespace()))
+                    .mapToLong(one -> one.queues().size() - 1L)
+                    .sum();
+            if (further >= MAX_FURTHER_QUEUES) {
+                throw Faults.failed(
+                        ErrorCode.QUOTA_EXCEEDED,
+                        topic.namespace().resource(),
+                        "Cannot create the queue: a namespace with a quota may have one queue for each topic, and "
+                                + MAX_FURTHER_QUEUES + " more. Delete queues that are no longer used.");
+            }
+        }
     }
 
     /** Creates a queue from an entry in state CREATING, or continues its creation. Checks no rights. */

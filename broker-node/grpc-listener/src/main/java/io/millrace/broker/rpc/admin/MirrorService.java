@@ -1,11 +1,14 @@
 package io.millrace.broker.rpc.admin;
 
+import com.google.common.base.Ascii;
 import io.grpc.stub.StreamObserver;
+import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
@@ -26,7 +29,10 @@ import io.millrace.v1.PromoteTopicsRequest;
 import io.millrace.v1.PromoteTopicsResponse;
 import io.millrace.v1.VerifyMirrorRequest;
 import io.millrace.v1.VerifyMirrorResponse;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -36,6 +42,9 @@ import java.util.function.Supplier;
 public final class MirrorService extends MirrorServiceGrpc.MirrorServiceImplBase {
     private static final int MAX_PATTERNS = 1_000;
     private static final int MAX_TOPICS = 10_000;
+
+    /** A longer list of topics would leave no room for the result in an entry of the audit log. */
+    private static final int MAX_AUDITED_LIST = 500;
 
     private final Mirroring mirroring;
     private final Supplier<ClusterImage> image;
@@ -105,15 +114,16 @@ public final class MirrorService extends MirrorServiceGrpc.MirrorServiceImplBase
 
     @Override
     public void promoteTopics(PromoteTopicsRequest request, StreamObserver<PromoteTopicsResponse> responses) {
-        Unary.answer(responses, errors, () -> promotion("promote", request).get(() -> mirroring.promote(request)));
+        Unary.answer(responses, errors, () -> promotion("promote", request, mirroring::promote));
     }
 
     @Override
     public void failOverTopics(PromoteTopicsRequest request, StreamObserver<PromoteTopicsResponse> responses) {
-        Unary.answer(responses, errors, () -> promotion("failover", request).get(() -> mirroring.failOver(request)));
+        Unary.answer(responses, errors, () -> promotion("failover", request, mirroring::failOver));
     }
 
-    private Change promotion(String command, PromoteTopicsRequest request) {
+    private PromoteTopicsResponse promotion(
+            String command, PromoteTopicsRequest request, Function<PromoteTopicsRequest, PromoteTopicsResponse> work) {
         Change change = change();
         String resource = LinkEntry.resource(request.getLink());
         AdminService.requireAtMost(MAX_TOPICS, request.getTopicsCount(), "topics", resource);
@@ -121,8 +131,34 @@ public final class MirrorService extends MirrorServiceGrpc.MirrorServiceImplBase
             throw Faults.invalid(resource, "Specify either a list of topics or all topics.");
         }
         return change.with("mirror " + command + " " + request.getLink() + " topics="
-                + (request.getAll() ? "all" : request.getTopicsList())
-                + (request.getAcceptDifferences() ? " accept-differences" : ""));
+                        + (request.getAll()
+                                ? "all"
+                                : Ascii.truncate(request.getTopicsList().toString(), MAX_AUDITED_LIST, "..."))
+                        + (request.getAcceptDifferences() ? " accept-differences" : ""))
+                .getItems(
+                        () -> work.apply(request),
+                        response -> audited(response, topic -> isDecided(request.getLink(), topic)));
+    }
+
+    /** @param isDecided whether a topic becomes writable without a further request */
+    static List<Audit.Result> audited(PromoteTopicsResponse response, Predicate<String> isDecided) {
+        List<Audit.Result> results = new ArrayList<>();
+        response.getPromotedList()
+                .forEach(topic -> results.add(Audit.Result.allowed("topic " + topic.getName() + " is writable")));
+        for (PromoteTopicsResponse.Blocker blocker : response.getBlockersList()) {
+            results.add(new Audit.Result(
+                    isDecided.test(blocker.getTopic()) ? Audit.Outcome.UNKNOWN : Audit.Outcome.FAILED,
+                    "topic " + blocker.getTopic() + " is blocked: " + blocker.getReason(),
+                    ""));
+        }
+        return results;
+    }
+
+    private boolean isDecided(String linkName, String topicName) {
+        ClusterImage now = image.get();
+        LinkEntry link = now.links().get(linkName);
+        Topic topic = link == null ? null : now.topic(link.namespace().qualify(topicName));
+        return topic != null && topic.mode().isPromoting();
     }
 
     @Override

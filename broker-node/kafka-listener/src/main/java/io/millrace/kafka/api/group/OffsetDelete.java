@@ -1,5 +1,6 @@
 package io.millrace.kafka.api.group;
 
+import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.Topic;
@@ -33,8 +34,11 @@ record OffsetDelete(KafkaCore core, KafkaGroupCoordinator groups) implements Api
         return KafkaCore.run(
                         core.calls(), () -> call.caller().change(Operation.DELETE, Resource.group(request.groupId())))
                 .thenCompose(change -> change.with("delete offsets")
-                        .start(() -> groups.view(call.caller(), request.groupId())
-                                .thenCompose(view -> KafkaCore.run(core.calls(), () -> delete(request, call, view)))))
+                        .startItems(
+                                () -> groups.view(call.caller(), request.groupId())
+                                        .thenCompose(
+                                                view -> KafkaCore.run(core.calls(), () -> delete(request, call, view))),
+                                OffsetDelete::audited))
                 .exceptionally(failure -> new OffsetDeleteResponseData().setErrorCode(GroupFaults.code(failure)));
     }
 
@@ -86,5 +90,15 @@ record OffsetDelete(KafkaCore core, KafkaGroupCoordinator groups) implements Api
         });
         core.core().groups().classic().drop(view.group(), dropped, core.deadline(0));
         return response;
+    }
+
+    private static List<Audit.Result> audited(OffsetDeleteResponseData response) {
+        return Audit.Result.joined(response.topics().stream()
+                .flatMap(topic -> topic.partitions().stream().map(one -> {
+                    String partition = topic.name() + "/" + one.partitionIndex();
+                    return one.errorCode() == KafkaError.NONE
+                            ? Audit.Result.allowed(partition)
+                            : Audit.Result.failed(partition);
+                })));
     }
 }

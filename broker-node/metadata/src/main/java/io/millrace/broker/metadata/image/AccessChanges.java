@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Changes the users, tokens and rules in a {@link ClusterImage}. Pure; the limits are part of the storage format. */
 public final class AccessChanges {
     static final int MAX_USERS = 10_000;
-    static final int MAX_RULES = 10_000;
+    public static final int MAX_RULES = 10_000;
 
     /** Maximum number of characters in the names of all rules. */
     static final int MAX_RULE_CHARACTERS = 4 << 20;

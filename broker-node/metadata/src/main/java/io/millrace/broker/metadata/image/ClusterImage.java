@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.quota.QuotaRules;
 import io.millrace.broker.metadata.quota.QuotaSet;
+import io.millrace.broker.metadata.quota.SharedLimit;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
@@ -435,5 +436,11 @@ public record ClusterImage(
                     backups,
                     links);
         }
+    }
+
+    /** Whether a namespace may use only a part of each {@link SharedLimit}. */
+    public boolean hasShares(Namespace namespace) {
+        return !quotas().isEmpty()
+                && SharedLimit.appliesTo(namespace, quotas(), namespaces().all().size());
     }
 }

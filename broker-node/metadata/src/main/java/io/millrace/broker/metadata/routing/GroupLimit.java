@@ -1,6 +1,11 @@
 package io.millrace.broker.metadata.routing;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.quota.SharedLimit;
 import io.millrace.broker.name.GroupName;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -13,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -33,12 +39,8 @@ public final class GroupLimit {
     private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
     private volatile Predicate<Shard> reclaim = home -> false;
 
-    /**
-     * The number of groups of a shard at a time, including those that were admitted since.
-     *
-     * @param isAdmitted whether the last group was admitted
-     */
-    private record Count(long groups, long atNanos, boolean isAdmitted) {}
+    /** The groups of a shard at a time, including those that were admitted since. */
+    private record Count(Multiset<Namespace> groups, long atNanos) {}
 
     /** @param most maximum number of groups in the cluster */
     GroupLimit(int most, LongSupplier nanos) {
@@ -55,47 +57,59 @@ public final class GroupLimit {
      * Counts a group that is about to be created. May block for some seconds.
      *
      * @param home its home shard, which this broker leads
-     * @param slots the shard of each coordination slot
-     * @throws FaultException INVALID_REQUEST: there are too many groups; OVERLOADED: unused ones are being deleted
+     * @throws FaultException INVALID_REQUEST or QUOTA_EXCEEDED: there are too many groups; OVERLOADED: unused ones are being deleted
      */
-    void take(int shard, Shard home, String name, List<Integer> slots) {
+    void take(int shard, Shard home, String name, ClusterImage image) {
         if (home.groups().get(name) != null) {
             return; // a retried request
         }
-        long share = Math.max(
+        List<Integer> slots = image.slots();
+        long ofShard = Math.max(
                 1, ((long) most * Collections.frequency(slots, shard) + slots.size() - 1) / Math.max(1, slots.size()));
-        while (!admit(shard, home, weight(name), share)) {
-            if (weight(name) > share || !reclaim.test(home)) {
-                throw Faults.failed(
-                        ErrorCode.INVALID_REQUEST,
-                        GroupName.resource(QualifiedName.ofKey(name)),
-                        "Cannot create the group: the cluster has reached limits.groups ("
-                                + most
-                                + "). Delete groups that are no longer used, or raise the limit on"
-                                + " all brokers.",
-                        new Fault.LimitHit("limits.groups", most, most));
+        Namespace namespace = QualifiedName.ofKey(name).namespace();
+        Consumer<Multiset<Namespace>> admission = groups -> {
+            if (groups.size() + (long) weight(name) > ofShard) {
+                throw tooMany(name);
             }
-            counts.remove(shard);
+            if (image.hasShares(namespace)) {
+                long own = groups.count(namespace);
+                new SharedLimit("groups in one shard (limits.groups)", ofShard)
+                        .check(namespace, own + weight(name), groups.size() - own);
+            }
+            groups.add(namespace, weight(name));
+        };
+        while (true) {
+            Count known = counts.computeIfAbsent(shard, any -> count(home));
+            try {
+                synchronized (known) {
+                    admission.accept(known.groups());
+                }
+                return;
+            } catch (FaultException e) {
+                boolean isRecent = nanos.getAsLong() - known.atNanos() < COUNT_NANOS;
+                if (isRecent && (weight(name) > ofShard || !reclaim.test(home))) {
+                    throw e;
+                }
+                counts.remove(shard, known);
+            }
         }
     }
 
-    private boolean admit(int shard, Shard home, int weight, long share) {
-        return counts.compute(shard, (id, before) -> {
-                    long now = nanos.getAsLong();
-                    Count known = before != null
-                                    && (before.groups() + weight <= share || now - before.atNanos() < COUNT_NANOS)
-                            ? before
-                            : new Count(count(home), now, false);
-                    boolean fits = known.groups() + weight <= share;
-                    return new Count(known.groups() + (fits ? weight : 0), known.atNanos(), fits);
-                })
-                .isAdmitted();
+    private FaultException tooMany(String name) {
+        return Faults.failed(
+                ErrorCode.INVALID_REQUEST,
+                GroupName.resource(QualifiedName.ofKey(name)),
+                "Cannot create the group: the cluster has reached limits.groups (" + most
+                        + "). Delete groups that are no longer used, or raise the limit on all brokers.",
+                new Fault.LimitHit("limits.groups", most, most));
     }
 
-    private static long count(Shard home) {
-        return home.groups().all().stream()
-                .mapToLong(group -> weight(group.name()))
-                .sum();
+    private Count count(Shard home) {
+        Multiset<Namespace> groups = HashMultiset.create();
+        home.groups()
+                .all()
+                .forEach(group -> groups.add(QualifiedName.ofKey(group.name()).namespace(), weight(group.name())));
+        return new Count(groups, nanos.getAsLong());
     }
 
     private static int weight(String name) {

@@ -201,7 +201,7 @@ public final class ShardCommands {
     public <R extends CommandResult> R here(int shard, ShardCommand<R> command, String resource, long deadlineNanos) {
         Shard led = partitions.shard(shard);
         if (command instanceof ShardCommand.CreateGroup create) {
-            groupLimit.take(shard, led, create.name(), partitions.image().slots());
+            groupLimit.take(shard, led, create.name(), partitions.image());
         }
         return Waiting.await(led.execute(command, deadlineNanos), resource, deadlineNanos, nanos)
                 .orThrow(resource);

@@ -1,5 +1,10 @@
 package io.millrace.broker.metadata.topic;
 
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.quota.QuotaEntity;
+import io.millrace.broker.metadata.quota.QuotaKind;
+import io.millrace.broker.metadata.quota.SharedLimit;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 
@@ -10,9 +15,21 @@ final class PartitionLimits {
     /** Of the cluster, with those that earlier items will add. */
     private long partitions;
 
-    PartitionLimits(Topics.Limits limits, long existing) {
+    private final ClusterImage image;
+
+    PartitionLimits(Topics.Limits limits, ClusterImage image) {
         this.limits = limits;
-        this.partitions = existing;
+        this.image = image;
+        this.partitions = image.topics().partitions();
+    }
+
+    /** Throws if a namespace would exceed its share. A quota of partitions replaces the share. */
+    void checkShare(Namespace namespace, int more) {
+        if (image.hasShares(namespace)
+                && image.quotas().limit(QuotaEntity.of(namespace).key(QuotaKind.PARTITIONS)) == null) {
+            long others = image.topics().partitions() - image.topics().partitionsOf(namespace);
+            new SharedLimit("partitions", limits.allPartitions()).check(namespace, partitions + more - others, others);
+        }
     }
 
     /** Throws if a topic may not have {@code count} partitions, or the cluster not {@code more} than it has. */

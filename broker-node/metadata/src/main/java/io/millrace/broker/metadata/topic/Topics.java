@@ -3,6 +3,7 @@ package io.millrace.broker.metadata.topic;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
 import com.google.common.collect.Streams;
+import io.millrace.broker.access.Audit;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
@@ -231,7 +232,7 @@ public record Topics(
     }
 
     private PartitionLimits partitionLimits() {
-        return new PartitionLimits(limits, metadata.image().topics().partitions());
+        return new PartitionLimits(limits, metadata.image());
     }
 
     /** Returns a topic whose partitions were created, unless it was deleted meanwhile. */
@@ -269,6 +270,9 @@ public record Topics(
                 : beside.partitions().size();
         int count = request.partitions() == 0 ? usual : request.partitions();
         planned.check(resource, count, count);
+        if (metadata.image().topic(caller.qualify(request.name())) == null) {
+            planned.checkShare(caller.namespace(), count);
+        }
         return new NewTopic(
                 newId(),
                 caller.namespace(),
@@ -406,13 +410,13 @@ public record Topics(
     private Map<Integer, ItemResult<Long>> trimEach(Caller caller, Trim trim, long deadlineNanos) {
         Map<Integer, ItemResult<Long>> starts = new TreeMap<>();
         try {
-            trimming(caller, trim.topic().name(), trim.starts()).run(() -> {
-                starts.putAll(new TopicTrim(trim.topic(), commands, deadlineNanos).trimEach(trim.starts()));
-                // The audit log shows a failure only if no partition was trimmed.
-                if (starts.values().stream().allMatch(start -> start.fault() != null)) {
-                    starts.values().forEach(ItemResult::get);
-                }
-            });
+            starts.putAll(trimming(caller, trim.topic().name(), trim.starts())
+                    .getItems(
+                            () -> new TopicTrim(trim.topic(), commands, deadlineNanos).trimEach(trim.starts()),
+                            results -> Audit.Result.joined(results.entrySet().stream()
+                                    .map(one -> Audit.Result.of(
+                                            "partition " + one.getKey(),
+                                            one.getValue().fault())))));
         } catch (FaultException e) {
             trim.starts().keySet().forEach(number -> starts.putIfAbsent(number, ItemResult.failed(e.fault())));
         }
@@ -502,6 +506,7 @@ public record Topics(
             Formats.require(Formats.SECOND, metadata.image(), "Adding partitions");
             int more = increase.count() - topic.partitions().size();
             planned.check(topic.resource(), increase.count(), more);
+            planned.checkShare(caller.namespace(), more);
             planned.add(more);
             return new Growth(topic, increase.count(), epochBases);
         });
