@@ -2,6 +2,7 @@ package io.millrace.amqp.consume;
 
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Message;
+import io.millrace.amqp.queue.QueueLeader;
 import io.millrace.amqp.queue.Replies;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.broker.queue.QueueDispatch;
@@ -26,6 +27,7 @@ public final class QueueWorker implements ChannelCredit.Source {
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
 
     private final AmqpQueue queue;
+    private final QueueLeader queueLeader;
     private final WorkerOptions options;
     private final WorkerHost host;
     private final Client client;
@@ -73,8 +75,9 @@ public final class QueueWorker implements ChannelCredit.Source {
         this.options = options;
         this.host = host;
         this.client = client;
-        this.session = new WorkerSessionProxy(
-                host.leader(queue), host.loop(), host.window(options.isPolling()), new Receiver());
+        this.queueLeader = host.leader(queue);
+        this.session =
+                new WorkerSessionProxy(queueLeader, host.loop(), host.window(options.isPolling()), new Receiver());
         this.settlements = new SettlementSender(session, host);
         this.leases = new LeaseKeeper(queue, session, host);
     }
@@ -84,8 +87,9 @@ public final class QueueWorker implements ChannelCredit.Source {
         session.start();
     }
 
+    /** Returns the queue with its current rules. */
     public AmqpQueue queue() {
-        return queue;
+        return queueLeader.current(queue);
     }
 
     // ---- credit
@@ -162,7 +166,7 @@ public final class QueueWorker implements ChannelCredit.Source {
 
     /** Without a dead-letter exchange, a rejected message is dropped. */
     Kind rejectKind() {
-        return queue.hasDeadLetters() ? Kind.REJECT : Kind.ACK;
+        return queue().hasDeadLetters() ? Kind.REJECT : Kind.ACK;
     }
 
     /** Settles messages as {@link SettlementSender#send} does. */
@@ -196,9 +200,7 @@ public final class QueueWorker implements ChannelCredit.Source {
                         delivery.attempt(),
                         Delivery.sizeOf(delivery.record()),
                         nowNanos),
-                queue.declared().isQuorum() && delivery.failures() > 0
-                        ? message.returned(delivery.failures())
-                        : message,
+                queue.policy().isQuorum() && delivery.failures() > 0 ? message.returned(delivery.failures()) : message,
                 delivery.memory());
     }
 

@@ -157,7 +157,7 @@ final class SingleGets {
                 long tag = messages.add(message.held(), get.isAcked());
                 host.answerGet(tag, message, ready, isWritten -> messages.written(message, get.isAcked(), isWritten));
             }
-            if (worker.queue().declared().expiresMillis() > 0) {
+            if (worker.queue().policy().expiresMillis() > 0) {
                 close(); // a session would keep the queue from expiring
             }
             get.isFound().complete(message != null);

@@ -60,7 +60,7 @@ final class Subscriptions {
 
     /** A burst of messages with a short time to live would expire whenever it has used up the credit. */
     private static int maxInFlight(AmqpQueue queue) {
-        long ttlMillis = queue.entry().settings().limits().ttlMillis();
+        long ttlMillis = queue.policy().shownSettings().limits().ttlMillis();
         return ttlMillis > 0 && ttlMillis <= SHORT_TTL_MILLIS ? MAX_IN_FLIGHT_WITH_SHORT_TTL : MAX_IN_FLIGHT;
     }
 

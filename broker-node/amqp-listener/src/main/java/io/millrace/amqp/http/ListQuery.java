@@ -3,7 +3,7 @@ package io.millrace.amqp.http;
 import com.google.common.base.Splitter;
 import com.google.common.collect.Lists;
 import io.millrace.broker.manage.JsonFields;
-import io.millrace.broker.manage.NamePattern;
+import io.millrace.broker.name.NamePattern;
 import io.millrace.common.Faults;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -61,7 +61,7 @@ final class PreviewedChanges implements TopologyChanges {
                 Rights.check(caller, Rights.ofCreation(method));
                 newQueues.put(name, services.queues().checkNew(name, wanted));
             } else {
-                known.check(name, wanted);
+                services.queues().checkEquivalent(name, known, wanted);
             }
             return known == null;
         });

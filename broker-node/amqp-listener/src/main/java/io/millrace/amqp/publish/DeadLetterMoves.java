@@ -15,7 +15,6 @@ import io.millrace.broker.queue.admin.DeadMessages;
 import io.millrace.broker.queue.admin.MessageScan;
 import io.millrace.broker.queue.admin.PageTurns;
 import io.millrace.broker.queue.admin.QueueCore;
-import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.millrace.replication.state.queue.QueueRecord;
@@ -124,7 +123,7 @@ public final class DeadLetterMoves {
             // A new leader begins with all dead messages that it finds.
             if (queue == null
                     || !queue.isDeclared()
-                    || StrictQueues.keepsDeadMessages(queue.topic())
+                    || queue.policy().keepsDeadMessages()
                     || !router.isLedHere(queue)) {
                 turn.close();
                 endPass(false);
@@ -199,7 +198,7 @@ public final class DeadLetterMoves {
             Instant time = Instant.ofEpochSecond(TimeUnit.MICROSECONDS.toSeconds(state.changedMicros()));
             Envelope letter = new DeadMessage(queue, message, record.headers(), reason(queue, state), time)
                     .route(exchanges.of(name.namespace()));
-            boolean isKept = queue.declared().keepsDeadLetters();
+            boolean isKept = queue.policy().keepsDeadLetters();
             if (letter == null || letter.targets().isEmpty()) {
                 return CompletableFuture.completedFuture(letter == null || !isKept);
             }
@@ -255,12 +254,12 @@ public final class DeadLetterMoves {
 
     private static Reason reason(AmqpQueue queue, QueueRecord state) {
         if (state.state() == QueueRecord.State.EXPIRED) {
-            return queue.declared().isAlwaysFull() ? Reason.MAXLEN : Reason.EXPIRED;
+            return queue.policy().isAlwaysFull() ? Reason.MAXLEN : Reason.EXPIRED;
         }
         if (state.ended() == Kind.REJECT) {
             return Reason.REJECTED;
         }
-        int limit = queue.entry().settings().maxFailures();
+        int limit = queue.policy().settings().maxFailures();
         return limit > 0 && state.failures() >= limit ? Reason.DELIVERY_LIMIT : Reason.MAXLEN;
     }
 }

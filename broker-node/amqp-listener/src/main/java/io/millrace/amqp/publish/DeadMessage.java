@@ -28,14 +28,14 @@ record DeadMessage(AmqpQueue queue, Message message, List<RecordHeader> recordHe
     /** Routes the message through the queue's dead-letter exchange; null: it is to be dropped. */
     @Nullable
     Envelope route(AmqpExchanges exchanges) {
-        String exchange = queue.declared().deadLetterExchange();
+        String exchange = queue.policy().deadLetterExchange();
         if (exchange == null) {
             return null;
         }
         try {
             Properties before = Properties.read(message.properties());
             List<String> own = RoutingKeys.of(message.routingKey(), before.headers());
-            String key = queue.declared().deadLetterKey();
+            String key = queue.policy().deadLetterKey();
             Death death = new Death(queue.name(), reason, time, message.exchange(), own, before.expiration());
             byte[] properties = Properties.edited(
                     message.properties(),

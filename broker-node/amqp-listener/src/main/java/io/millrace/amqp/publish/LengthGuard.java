@@ -3,6 +3,7 @@ package io.millrace.amqp.publish;
 import com.google.common.collect.Lists;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.error.ErrorCode;
@@ -16,11 +17,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses messages for a queue that is full, if the queue is declared so ({@code x-overflow=reject-publish}). It asks
+ * Refuses messages for a queue that is full, if its overflow rule is {@code reject-publish}. It asks
  * the queue's leader how many messages wait, and passes on as many as fit. The next ones wait until these are stored.
  * What arrives through other brokers at the same time may exceed the limit. All of its state belongs to one event loop.
  */
@@ -28,18 +31,22 @@ final class LengthGuard {
     private static final String LIMIT = "x-max-length";
     private static final int PAUSE_MILLIS = 20;
 
-    private final AmqpQueue queue;
+    private final Supplier<AmqpQueue> queue;
     private final QueueRouter router;
     private final EventLoop loop;
     private final Executor calls;
     private final Deque<Waiter> waiting = new ArrayDeque<>();
+
+    /** Counts the messages that are neither passed on nor refused yet. Any thread reads it. */
+    private final AtomicInteger undecided = new AtomicInteger();
+
     private boolean isBusy;
 
     /** @param append stores the message, and calls its argument once with the result */
     private record Waiter(int bytes, Consumer<Consumer<@Nullable Fault>> append, Consumer<@Nullable Fault> answer) {}
 
     /** @param calls runs calls that block */
-    LengthGuard(AmqpQueue queue, QueueRouter router, EventLoop loop, Executor calls) {
+    LengthGuard(Supplier<AmqpQueue> queue, QueueRouter router, EventLoop loop, Executor calls) {
         this.queue = queue;
         this.router = router;
         this.loop = loop;
@@ -51,8 +58,13 @@ final class LengthGuard {
         return fault.detail() instanceof Fault.LimitHit hit && hit.name().equals(LIMIT);
     }
 
+    boolean hasWaiting() {
+        return undecided.get() > 0;
+    }
+
     /** Adds a message whose body has a size. Any thread. */
     void add(int bytes, Consumer<Consumer<@Nullable Fault>> append, Consumer<@Nullable Fault> answer) {
+        undecided.incrementAndGet();
         loop.execute(() -> {
             waiting.add(new Waiter(bytes, append, answer));
             next();
@@ -63,21 +75,27 @@ final class LengthGuard {
         if (isBusy || waiting.isEmpty()) {
             return;
         }
-        isBusy = true;
         List<Waiter> some = List.copyOf(waiting);
         waiting.clear();
-        look(some, false);
+        isBusy = queue.get().policy().refusesSurplus();
+        if (isBusy) {
+            look(some, false);
+        } else {
+            some.forEach(waiter -> waiter.append().accept(waiter.answer()));
+            undecided.addAndGet(-some.size());
+        }
     }
 
     /** @param isSecond whether the queue was full a moment ago: an ack may have been on its way then */
     private void look(List<Waiter> some, boolean isSecond) {
-        var unused = CompletableFuture.completedFuture(queue)
+        var unused = CompletableFuture.completedFuture(queue.get())
                 .thenApplyAsync(router::status, calls)
                 .whenComplete((status, failure) -> loop.execute(() -> {
                     if (failure == null) {
                         decide(some, status, isSecond);
                     } else {
-                        Fault fault = Waiting.faultOf(failure, queue.name());
+                        Fault fault = Waiting.faultOf(failure, queue.get().name());
+                        undecided.addAndGet(-some.size());
                         some.forEach(waiter -> waiter.answer().accept(fault));
                         end();
                     }
@@ -104,8 +122,9 @@ final class LengthGuard {
 
     /** Returns the messages that fit. A small one may fit after a large one has not. */
     private BitSet room(List<Waiter> some, QueueStats status) {
-        long messages = left(queue.declared().maxLength(), status.ready());
-        long bytes = left(queue.declared().maxBytes(), status.readyBytes());
+        QueuePolicy policy = queue.get().policy();
+        long messages = left(policy.maxLength(), status.ready());
+        long bytes = left(policy.maxBytes(), status.readyBytes());
         BitSet fitting = new BitSet();
         for (int i = 0; i < some.size() && messages > 0; i++) {
             if (some.get(i).bytes() <= bytes) {
@@ -137,18 +156,18 @@ final class LengthGuard {
                 one.complete(null);
             });
         }
+        undecided.addAndGet(-some.size());
         var unused = CompletableFuture.allOf(stored.toArray(CompletableFuture[]::new))
                 .thenRun(() -> loop.execute(this::end));
     }
 
     private Fault full() {
-        long limit = queue.declared().maxLength() >= 0
-                ? queue.declared().maxLength()
-                : queue.declared().maxBytes();
+        QueuePolicy policy = queue.get().policy();
+        long limit = policy.maxLength() >= 0 ? policy.maxLength() : policy.maxBytes();
         return Fault.of(
                 ErrorCode.OVERLOADED,
-                queue.entry().resource(),
-                "The queue is full, and was declared with x-overflow=reject-publish.",
+                queue.get().entry().resource(),
+                "The queue is full, and its overflow rule is reject-publish.",
                 new Fault.LimitHit(LIMIT, limit, limit + 1));
     }
 

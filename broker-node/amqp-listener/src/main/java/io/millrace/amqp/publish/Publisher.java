@@ -51,7 +51,7 @@ public final class Publisher {
 
     private final boolean mayForward;
     private final ReplyRoutes replies;
-    private final DelayedTargets delayedTargets;
+    private final LazyIndexes indexes;
     private final FullQueues full = new FullQueues();
     private final Map<UUID, BatchSender> senders = new ConcurrentHashMap<>();
     private final Map<UUID, LengthGuard> guards = new ConcurrentHashMap<>();
@@ -66,7 +66,7 @@ public final class Publisher {
         this.router = router;
         this.loops = loops;
         this.calls = context.calls();
-        this.delayedTargets = new DelayedTargets(core.metadata(), calls);
+        this.indexes = new LazyIndexes(core.metadata(), calls);
         this.clock = clock;
         this.nanos = context.nanos();
         this.mayForward = context.forwarding() != null;
@@ -122,7 +122,7 @@ public final class Publisher {
                     target,
                     envelope,
                     message,
-                    queue.declared().deadLettersSurplus()
+                    queue.policy().deadLettersSurplus()
                             ? deadLetterIfRefused(queue, envelope, message, refusers, each)
                             : each);
         }
@@ -192,27 +192,37 @@ public final class Publisher {
         BatchSender sender = sender(queue.topic());
         boolean expires = envelope.head().read().expiration() != null;
         Consumer<@Nullable Fault> outcome = fault -> {
-            if (expires && !queue.entry().settings().limits().areSet()) {
+            if (expires && !queue.policy().settings().limits().areSet()) {
                 expiring.put(topic, queue);
             }
             // A deleted queue has dropped its messages.
             stored.accept(fault == null || router.exists(queue) ? fault : null);
         };
-        if (target.isDelayed()) {
-            // The message is not in the queue before it is due, so a full queue does not refuse it.
-            sender.add(
-                    message.body(),
-                    envelope.recordHeaders(message, target),
-                    fault -> delayedTargets.afterIndexing(queue, () -> outcome.accept(fault)));
-        } else if (queue.declared().refusesSurplus()) {
-            guards.computeIfAbsent(topic, id -> new LengthGuard(queue, router, loops.next(), calls))
-                    .add(
-                            message.body().length,
-                            done -> sender.add(message.body(), envelope.recordHeaders(message, target), done),
-                            outcome);
+        boolean needsIndex = target.isDelayed()
+                || queue.policy().priority(envelope.head().read().priority()) > 0;
+        Consumer<@Nullable Fault> answer =
+                needsIndex ? fault -> indexes.afterIndexing(queue, () -> outcome.accept(fault)) : outcome;
+        // A delayed message is not in the queue before it is due, so a full queue does not refuse it.
+        LengthGuard guard = target.isDelayed() ? null : guard(queue);
+        if (guard == null) {
+            sender.add(message.body(), envelope.recordHeaders(message, target), answer);
         } else {
-            sender.add(message.body(), envelope.recordHeaders(message, target), outcome);
+            guard.add(
+                    message.body().length,
+                    done -> sender.add(message.body(), envelope.recordHeaders(message, target), done),
+                    answer);
         }
+    }
+
+    /** Returns null if a message needs no guard. After a limit is removed, it must not overtake those that still wait. */
+    private @Nullable LengthGuard guard(AmqpQueue queue) {
+        if (queue.policy().refusesSurplus()) {
+            return guards.computeIfAbsent(
+                    queue.topic().id(),
+                    id -> new LengthGuard(() -> queue.asOf(core.partitions().image()), router, loops.next(), calls));
+        }
+        LengthGuard former = guards.get(queue.topic().id());
+        return former != null && former.hasWaiting() ? former : null;
     }
 
     private BatchSender sender(Topic topic) {
@@ -283,7 +293,7 @@ public final class Publisher {
         for (UUID topic : List.copyOf(expiring.keySet())) {
             AmqpQueue queue = expiring.remove(topic);
             // A publish must not delay x-expires. Such a queue ends, or its use has the same effect.
-            if (queue != null && queue.declared().expiresMillis() < 0) {
+            if (queue != null && queue.policy().expiresMillis() < 0) {
                 router.use(queue);
             }
         }

@@ -1,9 +1,10 @@
 package io.millrace.amqp.queue;
 
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.QualifiedName;
-import io.millrace.broker.queue.source.StrictQueues;
 import java.util.Collection;
 import java.util.List;
 
@@ -11,12 +12,12 @@ import java.util.List;
 public final class AmqpQueue {
     private final Topic topic;
     private final QueueEntry entry;
-    private final Declaration declared;
+    private final QueuePolicy policy;
 
     public AmqpQueue(Topic topic, QueueEntry entry) {
         this.topic = topic;
         this.entry = entry;
-        this.declared = Declaration.ofStored(topic.foreignConfig());
+        this.policy = QueuePolicy.of(topic, entry);
     }
 
     /** Returns the queues of some topics. */
@@ -43,26 +44,38 @@ public final class AmqpQueue {
     }
 
     public Declaration declared() {
-        return declared;
+        return Declaration.ofStored(topic.foreignConfig());
+    }
+
+    /** Returns the rules that were in force when the queue was found. */
+    public QueuePolicy policy() {
+        return policy;
+    }
+
+    /** Returns the queue as an image has it, or this one if it is deleted. */
+    public AmqpQueue asOf(ClusterImage image) {
+        Topic now = image.topic(topic.id());
+        QueueEntry known = now == null ? null : now.queues().get(name());
+        return now == null || known == null || !known.id().equals(entry.id()) ? this : new AmqpQueue(now, known);
     }
 
     /** Whether the queue is deleted with its last consumer. */
     public boolean isAutoDelete() {
-        return declared.autoDelete();
+        return topic.queueConfig().isAutoDelete();
     }
 
     /** Whether messages that clients reject become dead letters. Else they are dropped. */
     public boolean hasDeadLetters() {
-        return declared.deadLetterExchange() != null || StrictQueues.keepsDeadMessages(topic);
+        return policy.deadLetterExchange() != null || policy.keepsDeadMessages();
     }
 
     /** Whether a client of AMQP declared the queue. */
     public boolean isDeclared() {
-        return Declaration.isStored(topic.foreignConfig());
+        return topic.queueConfig().isDeclared();
     }
 
     /** Whether a message that returns to the queue counts as a failed delivery. */
     public boolean countsReturns() {
-        return declared.countsReturns();
+        return policy.countsReturns();
     }
 }

@@ -7,11 +7,11 @@ import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
+import io.millrace.broker.metadata.image.QueuePolicy;
+import io.millrace.broker.metadata.policy.PolicyKey;
+import io.millrace.broker.metadata.policy.QueueConfig;
 import io.millrace.broker.name.QualifiedName;
-import io.millrace.broker.queue.source.StrictQueues;
-import io.millrace.record.ReservedHeaders;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,26 +30,15 @@ import org.jspecify.annotations.Nullable;
 public record Declaration(
         boolean durable, boolean exclusive, boolean autoDelete, SortedMap<String, String> arguments, boolean isExact) {
     /** Lists the arguments that an imported policy has set, separated by commas. Later declarations need not match them. */
-    public static final String POLICY_ARGUMENTS = "x-millrace-policy-arguments";
-
-    /** A worker keeps its messages for as long as its connection extends their leases. */
-    static final long LEASE_MILLIS = 15_000;
-
-    private static final int LOOK_AHEAD = 1_000;
-
-    /** The shortest time to live of a queue that is not exact. Consumers have this long to take a message. */
-    private static final long MOMENT_MILLIS = 100;
+    public static final String POLICY_ARGUMENTS = QueueConfig.POLICY_ARGUMENTS;
 
     /** How long a temporary queue keeps finished messages. With less, a busy one would be trimmed every few seconds. */
     private static final Duration TEMPORARY_KEEP = Duration.ofMinutes(16);
 
-    private static final String PREFIX = "amqp.";
-    private static final String ARGUMENT = PREFIX + "argument.";
-
     private static final String TTL = "x-message-ttl";
     private static final String MAX_LENGTH = "x-max-length";
     private static final String MAX_BYTES = "x-max-length-bytes";
-    private static final String MAX_PRIORITY = "x-max-priority";
+    private static final String MAX_PRIORITY = QueueConfig.MAX_PRIORITY;
     private static final String DELIVERY_LIMIT = "x-delivery-limit";
     private static final String TYPE = "x-queue-type";
     private static final String OVERFLOW = "x-overflow";
@@ -57,7 +46,7 @@ public record Declaration(
     private static final String REJECT_TO_DEAD_LETTERS = "reject-publish-dlx";
     private static final String EXPIRES = "x-expires";
     private static final String STRATEGY = "x-dead-letter-strategy";
-    private static final String SINGLE_ACTIVE = "x-single-active-consumer";
+    private static final String SINGLE_ACTIVE = QueueConfig.SINGLE_ACTIVE;
     private static final String KEEP = "x-millrace-keep-millis";
     private static final String DEAD_LETTER_EXCHANGE = "x-dead-letter-exchange";
     private static final String DEAD_LETTER_KEY = "x-dead-letter-routing-key";
@@ -66,16 +55,17 @@ public record Declaration(
             Set.of(TTL, MAX_LENGTH, MAX_BYTES, MAX_PRIORITY, DELIVERY_LIMIT, EXPIRES, KEEP);
 
     /** The numbers whose minimum is not 0. */
-    private static final Map<String, Integer> MINIMUM = Map.of(EXPIRES, 1, KEEP, 1_000);
+    private static final Map<String, Integer> MINIMUM =
+            Map.of(EXPIRES, 1, KEEP, 1_000, DELIVERY_LIMIT, Integer.MIN_VALUE);
 
     /** Arguments with a fixed set of values. The first value is the default. */
     private static final Map<String, List<String>> CHOICES = Map.of(
             TYPE,
             List.of("classic", "quorum"),
             OVERFLOW,
-            List.of("drop-head", REJECT, REJECT_TO_DEAD_LETTERS),
+            PolicyKey.OVERFLOW.choices(),
             STRATEGY,
-            List.of("at-most-once", "at-least-once"));
+            PolicyKey.DEAD_LETTER_STRATEGY.choices());
 
     private static final Set<String> NAMES = Set.of(DEAD_LETTER_EXCHANGE, DEAD_LETTER_KEY, POLICY_ARGUMENTS);
 
@@ -116,19 +106,20 @@ public record Declaration(
      * @throws AmqpException if an argument is invalid, or needs newer formats
      */
     public Declaration forNewQueue(int formats) {
-        if (value(MAX_PRIORITY) > StrictQueues.HIGHEST_PRIORITY) {
-            throw invalid(MAX_PRIORITY, "must be at most " + StrictQueues.HIGHEST_PRIORITY);
+        if (value(MAX_PRIORITY) > QueuePolicy.HIGHEST_PRIORITY) {
+            throw invalid(MAX_PRIORITY, "must be at most " + QueuePolicy.HIGHEST_PRIORITY);
         }
         if (formats >= Formats.THIRD) {
             return new Declaration(durable, exclusive, autoDelete, arguments, true);
         }
-        if (hasSingleActiveConsumer()) {
+        QueuePolicy policy = policy();
+        if (policy.hasSingleActiveConsumer()) {
             throw notFinalized(SINGLE_ACTIVE);
         }
-        if (deadLettersSurplus()) {
+        if (policy.deadLettersSurplus()) {
             throw notFinalized(OVERFLOW + " = " + REJECT_TO_DEAD_LETTERS);
         }
-        if (rejects() && maxBytes() >= 0) {
+        if (policy.refusesSurplus() && policy.maxBytes() >= 0) {
             throw notFinalized(OVERFLOW + " = " + REJECT + " with " + MAX_BYTES);
         }
         return this;
@@ -184,44 +175,19 @@ public record Declaration(
 
     // ---- stored form
 
+    public QueueConfig config() {
+        return QueueConfig.declared(durable, exclusive, autoDelete, arguments, isExact);
+    }
+
     public Map<String, String> stored() {
-        Map<String, String> stored = new HashMap<>(StrictQueues.MARK);
-        if (isExact) {
-            stored.putAll(StrictQueues.EXACT_MARK);
-        }
-        stored.put(PREFIX + "durable", Boolean.toString(durable));
-        stored.put(PREFIX + "exclusive", Boolean.toString(exclusive));
-        stored.put(PREFIX + "auto-delete", Boolean.toString(autoDelete));
-        arguments.forEach((name, value) -> stored.put(ARGUMENT + name, value));
-        return stored;
+        return config().stored();
     }
 
-    /** Whether the settings of a topic have a declaration. */
-    public static boolean isStored(Map<String, String> stored) {
-        return stored.containsKey(PREFIX + "durable");
-    }
-
-    /** Whether the settings of a topic have a declaration with {@code x-expires}. */
-    public static boolean isStoredWithExpiry(Map<String, String> stored) {
-        return stored.containsKey(ARGUMENT + EXPIRES)
-                && isStored(stored)
-                && ofStored(stored).expiresMillis() > 0;
-    }
-
-    /** Returns the declaration of a stored queue. One that another client created counts as durable. */
+    /** Returns the declaration of a stored queue. */
     static Declaration ofStored(Map<String, String> stored) {
-        SortedMap<String, String> arguments = new TreeMap<>();
-        stored.forEach((key, value) -> {
-            if (key.startsWith(ARGUMENT)) {
-                arguments.put(key.substring(ARGUMENT.length()), value);
-            }
-        });
+        QueueConfig config = new QueueConfig(stored);
         return new Declaration(
-                Boolean.parseBoolean(stored.getOrDefault(PREFIX + "durable", "true")),
-                Boolean.parseBoolean(stored.getOrDefault(PREFIX + "exclusive", "false")),
-                Boolean.parseBoolean(stored.getOrDefault(PREFIX + "auto-delete", "false")),
-                arguments,
-                StrictQueues.areExact(stored));
+                config.isDurable(), config.isExclusive(), config.isAutoDelete(), config.arguments(), config.isExact());
     }
 
     /** Returns the arguments as {@link Long}, {@link Boolean} and {@link String} values. */
@@ -235,21 +201,23 @@ public record Declaration(
 
     // ---- meaning
 
-    /**
-     * Returns the settings of the queue. Messages beyond a limit are dropped, as by RabbitMQ.
-     */
+    /** Returns the rules that follow from the arguments alone. */
+    QueuePolicy policy() {
+        return QueuePolicy.ofNew(config());
+    }
+
+    /** Returns the settings that a new queue stores. */
     public QueueEntry.Settings settings() {
-        boolean isDiscarded = deadLetterExchange() == null;
-        // A queue that refuses messages drops none.
-        QueueLimits limits = new QueueLimits(
-                ttlMillis(),
-                refusesSurplus() ? 0 : Math.max(0, value(MAX_LENGTH)),
-                refusesSurplus() ? 0 : Math.max(0, value(MAX_BYTES)),
-                isDiscarded);
-        int maxFailures = (int) Math.min(Integer.MAX_VALUE, value(DELIVERY_LIMIT) + 1);
-        int lookAhead = value(MAX_BYTES) > 0 ? StrictQueues.FULL_LOOK_AHEAD : LOOK_AHEAD;
-        return new QueueEntry.Settings(
-                LEASE_MILLIS, maxFailures, false, QueueEntry.Backoff.FIXED, 0, 0, false, lookAhead, limits, "");
+        return policy().settings();
+    }
+
+    /** Returns the declaration of a quorum queue, unless this one names a type or describes a temporary queue. */
+    public Declaration withQuorumDefault() {
+        SortedMap<String, String> typed = new TreeMap<>(arguments);
+        if (durable && !exclusive && !autoDelete) {
+            typed.putIfAbsent(TYPE, choice(TYPE, "quorum"));
+        }
+        return new Declaration(durable, exclusive, autoDelete, typed, isExact);
     }
 
     /** Returns how long finished messages stay readable. */
@@ -262,114 +230,15 @@ public record Declaration(
                 : configured.toMillis();
     }
 
-    private long ttlMillis() {
-        long ttl = value(TTL);
-        if (ttl >= 0 || isAlwaysFull()) {
-            return Math.max(isExact ? 1 : MOMENT_MILLIS, isAlwaysFull() ? 0 : ttl); // 0 would mean unlimited
-        }
-        // Messages with an expiration have to reach the dead-letter exchange without consumers: so the queue has a
-        // limit.
-        return deadLetterExchange() == null ? 0 : QueueLimits.LONGEST_MILLIS;
-    }
-
-    /** Whether no message may wait: consumers take it at once, or it is dropped. */
-    public boolean isAlwaysFull() {
-        return !refusesSurplus() && (value(MAX_LENGTH) == 0 || value(MAX_BYTES) == 0);
-    }
-
-    /** Returns the time to live of a message in this queue, by its own expiration. */
-    long ttlMillis(String expiration) {
-        return Math.max(isExact ? 0 : MOMENT_MILLIS, Long.parseLong(expiration));
-    }
-
-    /** Whether publishers get a nack while the queue is full. Else the oldest messages are dropped. */
-    public boolean refusesSurplus() {
-        return rejects() && (maxLength() >= 0 || maxBytes() >= 0);
-    }
-
-    private boolean rejects() {
-        return REJECT.equals(text(OVERFLOW)) || deadLettersSurplus();
-    }
-
-    /** Whether the messages that a full queue refuses go to its dead-letter exchange. */
-    public boolean deadLettersSurplus() {
-        return REJECT_TO_DEAD_LETTERS.equals(text(OVERFLOW));
-    }
-
-    /** Whether only one consumer at a time gets messages. */
-    public boolean hasSingleActiveConsumer() {
-        return arguments.containsKey(SINGLE_ACTIVE);
-    }
-
-    /** Returns the maximum number of messages that wait; -1: unlimited. */
-    public long maxLength() {
-        return value(MAX_LENGTH);
-    }
-
-    /** Returns the maximum size of the bodies that wait; -1: unlimited. */
-    public long maxBytes() {
-        return value(MAX_BYTES);
-    }
-
-    /** Returns how many of some ready messages the length limit leaves. The leader drops the rest a moment later. */
-    public long kept(long ready) {
-        return refusesSurplus() || maxLength() < 0 ? ready : Math.min(ready, maxLength());
-    }
-
     /** Returns the value of a number; -1: it is not set. */
     private long value(String name) {
         String argument = arguments.get(name);
         return argument == null ? -1 : Long.parseLong(Inequivalence.value(argument));
     }
 
-    /** Returns the exchange for messages that are dead or have expired; null: they are dropped. */
-    @Nullable
-    public String deadLetterExchange() {
-        return text(DEAD_LETTER_EXCHANGE);
-    }
-
-    /** Returns the routing key of dead letters; null: they keep their own. */
-    @Nullable
-    public String deadLetterKey() {
-        return text(DEAD_LETTER_KEY);
-    }
-
     private @Nullable String text(String name) {
         String argument = arguments.get(name);
         return argument == null ? null : Inequivalence.value(argument);
-    }
-
-    /** Returns the time after which the queue is deleted if it is not used, in milliseconds; -1: it is not. */
-    public long expiresMillis() {
-        return value(EXPIRES);
-    }
-
-    /** Whether a message that returns to the queue counts as a failed delivery. */
-    public boolean countsReturns() {
-        return arguments.containsKey(DELIVERY_LIMIT) || isQuorum();
-    }
-
-    /** Whether dead letters stay in the queue until another queue has taken them. The conditions are RabbitMQ's. */
-    public boolean keepsDeadLetters() {
-        return isQuorum() && "at-least-once".equals(text(STRATEGY)) && REJECT.equals(text(OVERFLOW));
-    }
-
-    /** Whether consumers see how often a message has returned to the queue. */
-    public boolean isQuorum() {
-        return "longstr:quorum".equals(arguments.get(TYPE));
-    }
-
-    /** Returns the priority of a message in this queue; 0: none. */
-    int priority(int wanted) {
-        long levels = value(MAX_PRIORITY);
-        if (levels <= 0 || wanted <= 0) {
-            return 0;
-        }
-        long priority = Math.min(wanted, levels);
-        return (int)
-                (isExact || levels <= ReservedHeaders.HIGHEST_PRIORITY
-                        ? priority
-                        : priority * ReservedHeaders.HIGHEST_PRIORITY / levels);
     }
 
     /**

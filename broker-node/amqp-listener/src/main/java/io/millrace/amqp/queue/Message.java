@@ -43,15 +43,13 @@ public record Message(String exchange, String routingKey, byte[] properties, byt
         if (!exchange.isEmpty() || !routingKey.equals(queue.name())) {
             headers.add(new RecordHeader(AmqpHeaders.ROUTE, new Route(exchange, routingKey).encode()));
         }
-        int priority = queue.declared().priority(read.priority());
+        int priority = queue.policy().priority(read.priority());
         if (priority > 0) {
             headers.add(new RecordHeader(ReservedHeaders.PRIORITY, text(Integer.toString(priority))));
         }
-        String expiration = read.expiration();
-        if (expiration != null) {
-            headers.add(new RecordHeader(
-                    ReservedHeaders.TTL_MILLIS,
-                    text(Long.toString(queue.declared().ttlMillis(expiration)))));
+        long ttlMillis = queue.policy().messageTtlMillis(read.expiration());
+        if (ttlMillis >= 0) {
+            headers.add(new RecordHeader(ReservedHeaders.TTL_MILLIS, text(Long.toString(ttlMillis))));
         }
         return headers;
     }

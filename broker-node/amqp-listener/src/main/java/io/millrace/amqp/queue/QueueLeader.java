@@ -25,6 +25,11 @@ public interface QueueLeader {
     /** Whether the queue exists. The leader may learn of a new queue a moment later than this broker. */
     boolean exists();
 
+    /** Returns the queue with its current rules, since a policy may change while a worker is connected. */
+    default AmqpQueue current(AmqpQueue known) {
+        return known;
+    }
+
     /** @throws FaultException the worker tries again while the queue exists */
     QueueDispatch.Session join(int leader, UUID worker, WorkerOptions options, WorkerListener listener);
 }

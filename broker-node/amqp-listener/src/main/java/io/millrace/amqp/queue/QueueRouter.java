@@ -141,6 +141,11 @@ public final class QueueRouter {
             }
 
             @Override
+            public AmqpQueue current(AmqpQueue known) {
+                return known.asOf(core.partitions().image());
+            }
+
+            @Override
             public boolean exists() {
                 return QueueRouter.this.exists(queue);
             }

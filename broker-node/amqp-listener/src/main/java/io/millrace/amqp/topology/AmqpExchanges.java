@@ -23,7 +23,10 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.metadata.exchange.BindingEntry;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.policy.PolicySet;
+import io.millrace.broker.metadata.policy.PolicyTarget;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
@@ -52,10 +55,11 @@ public final class AmqpExchanges {
     private final Core core;
     private final AmqpQueues queues;
     private final Executor calls;
-    private volatile Prepared prepared = new Prepared(ExchangeSet.EMPTY, Map.of(), new RouteTable(Map.of()));
+    private volatile Prepared prepared =
+            new Prepared(ExchangeSet.EMPTY, PolicySet.EMPTY, Map.of(), new RouteTable(Map.of()));
 
     /** The metadata that a table was made from. Exchanges that have not changed are prepared once. */
-    private record Prepared(ExchangeSet source, Map<String, One> exchanges, RouteTable table) {}
+    private record Prepared(ExchangeSet source, PolicySet policies, Map<String, One> exchanges, RouteTable table) {}
 
     private record One(ExchangeEntry source, ExchangeMatcher exchange) {}
 
@@ -98,27 +102,42 @@ public final class AmqpExchanges {
 
     @SuppressWarnings("ReferenceEquality") // equals would compare all bindings, for each message
     private Prepared current() {
-        ExchangeSet now = stored();
+        ClusterImage image = core.partitions().image();
+        ExchangeSet now = image.exchanges(namespace);
+        PolicySet policies = image.policies(namespace);
         Prepared before = prepared;
-        if (before.source() == now && !before.exchanges().isEmpty()) {
+        if (before.source() == now
+                && before.policies() == policies
+                && !before.exchanges().isEmpty()) {
             return before;
         }
         Map<String, One> exchanges = new HashMap<>();
         Map<String, ExchangeMatcher> byName = new HashMap<>();
         for (ExchangeEntry entry : now.all()) {
             One known = before.exchanges().get(entry.name());
-            One one = known != null && known.source().equals(entry) ? known : new One(entry, prepare(entry));
+            One one = known != null && known.source().equals(entry) && before.policies() == policies
+                    ? known
+                    : new One(entry, prepare(entry, policies));
             exchanges.put(entry.name(), one);
             byName.put(entry.name(), one.exchange());
         }
-        Prepared next = new Prepared(now, exchanges, new RouteTable(byName));
+        Prepared next = new Prepared(now, policies, exchanges, new RouteTable(byName));
         prepared = next;
         return next;
     }
 
-    private static ExchangeMatcher prepare(ExchangeEntry entry) {
+    private static ExchangeMatcher prepare(ExchangeEntry entry, PolicySet policies) {
+        String alternate =
+                policies
+                        .ofExchange(
+                                entry.name(), Fields.ofSorted(entry.arguments().toByteArray()))
+                        .values()
+                        .stream()
+                        .map(value -> value.value().toString())
+                        .findAny()
+                        .orElse(null);
         List<Binding> bindings = entry.bindings().stream().map(Binding::of).toList();
-        return new ExchangeMatcher(ExchangeKind.of(entry), entry.internal(), alternate(entry), bindings);
+        return new ExchangeMatcher(ExchangeKind.of(entry), entry.internal(), alternate, bindings);
     }
 
     private static @Nullable String alternate(ExchangeEntry entry) {
@@ -206,6 +225,7 @@ public final class AmqpExchanges {
         return change(name, () -> {
             checkFormats(entry);
             shares().checkExchange(RoutingMemory.of(entry));
+            core.partitions().image().policies(namespace).checkName(PolicyTarget.EXCHANGE, name);
             try {
                 core.metadata().namespaces().put(namespace, entry);
             } catch (FaultException e) {

@@ -11,9 +11,12 @@ import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEndContext;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.policy.PolicySet;
+import io.millrace.broker.metadata.policy.PolicyTarget;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
@@ -133,7 +136,7 @@ public final class AmqpQueues {
 
     private Figures again(QualifiedName name, Declaration declaration, UUID connection) {
         AmqpQueue known = get(name, connection);
-        known.declared().check(name, declaration);
+        checkEquivalent(name, known.declared(), declaration);
         Figures figures = use(known);
         if (figures.consumers() == 0) {
             autoDeletes.renew(known);
@@ -151,7 +154,23 @@ public final class AmqpQueues {
         if (invalid != null) {
             throw Replies.of(invalid, name);
         }
-        return wanted.forNewQueue(core.partitions().image().formats());
+        ClusterImage image = core.partitions().image();
+        PolicySet policies = image.policies(name.namespace());
+        Declaration typed = policies.hasQuorumDefault() ? wanted.withQuorumDefault() : wanted;
+        try {
+            policies.checkName(typed.config().type(), name.name());
+        } catch (FaultException e) {
+            throw AmqpException.preconditionFailed(e.fault().message());
+        }
+        return typed.forNewQueue(image.formats());
+    }
+
+    /** Checks another declaration of a queue. One without a type matches a classic queue, and one of the default type. */
+    public void checkEquivalent(QualifiedName name, Declaration known, Declaration later) {
+        boolean hasDefaultType =
+                core.partitions().image().policies(name.namespace()).hasQuorumDefault()
+                        && known.config().type() == PolicyTarget.QUORUM_QUEUE;
+        known.check(name, hasDefaultType ? later.withQuorumDefault() : later);
     }
 
     private CompletableFuture<Boolean> create(QualifiedName name, Declaration wanted, UUID connection) {
@@ -169,7 +188,7 @@ public final class AmqpQueues {
                 throw new FaultException(fault, failure);
             }
             // Another broker's client was faster.
-            get(name, connection).declared().check(name, declaration);
+            checkEquivalent(name, get(name, connection).declared(), wanted);
             return true;
         });
     }
@@ -180,7 +199,7 @@ public final class AmqpQueues {
     }
 
     private Figures use(AmqpQueue queue) {
-        if (queue.declared().expiresMillis() > 0) {
+        if (queue.policy().expiresMillis() > 0) {
             router.use(queue);
         }
         return figures(queue);
@@ -195,7 +214,7 @@ public final class AmqpQueues {
         QueueStats status = router.status(queue);
         return new Figures(
                 queue.name(),
-                queue.declared().kept(status.ready()),
+                queue.policy().kept(status.ready()),
                 // The leader may not know this broker's newest consumers yet.
                 Math.max(status.consumers(), consumers.of(queue.entry().id())));
     }

@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.metadata.policy.QueueConfig;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +25,7 @@ import java.util.stream.Collectors;
  */
 final class AutoDeletes {
     /** The mark, in the topic's stored settings. The name never changes. */
-    private static final String CONSUMED = "amqp.consumed";
+    private static final String CONSUMED = QueueConfig.CONSUMED;
 
     /** How long consumers have to join again, for example at a new leader. */
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -5,6 +5,7 @@ import io.millrace.amqp.queue.QueueRouter;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.policy.QueueConfig;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.ops.ClusterHealth;
 import java.time.Duration;
@@ -25,7 +26,7 @@ import java.util.stream.Collectors;
  */
 final class ExclusiveQueues {
     /** The queue's owner as {@code broker/connection}, in the topic's stored settings. */
-    private static final String OWNER = "amqp.owner";
+    private static final String OWNER = QueueConfig.OWNER;
 
     /** How long the queues of an unreachable broker stay, unless a client declares them again. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);

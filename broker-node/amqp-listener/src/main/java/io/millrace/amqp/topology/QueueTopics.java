@@ -77,9 +77,7 @@ final class QueueTopics {
         Topic topic = core.partitions().image().topic(queue.topic().id());
         Caller caller = QueueRouter.caller(queue.topic().namespace());
         // A topic that was not made for this queue stays, and so does one that has got other queues.
-        if (topic != null
-                && Declaration.isStored(topic.foreignConfig())
-                && topic.queues().size() == 1) {
+        if (topic != null && topic.queueConfig().isDeclared() && topic.queues().size() == 1) {
             return declares.drop(
                             caller,
                             new QueueAdmin.Named(topic, queue.entry()),

@@ -1,7 +1,6 @@
 package io.millrace.amqp.topology;
 
 import io.millrace.amqp.queue.AmqpQueue;
-import io.millrace.amqp.queue.Declaration;
 import io.millrace.amqp.queue.QueueRouter;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -27,8 +26,8 @@ public final class UnusedQueues {
     /** When each queue was used last, by its id. */
     private final Map<UUID, Long> used = new ConcurrentHashMap<>();
 
-    private final SelectedTopics expiring = new SelectedTopics(
-            topic -> !topic.queues().isEmpty() && Declaration.isStoredWithExpiry(topic.foreignConfig()));
+    private final SelectedTopics expiring = new SelectedTopics(topic -> AmqpQueue.of(List.of(topic)).stream()
+            .anyMatch(queue -> queue.policy().expiresMillis() > 0));
 
     public UnusedQueues(Partitions partitions, AmqpQueues queues, QueueRouter router, LongSupplier nanos) {
         this.partitions = partitions;
@@ -45,7 +44,7 @@ public final class UnusedQueues {
     /** Deletes the queues that are due. */
     public void look() {
         List<AmqpQueue> ledHere = AmqpQueue.of(expiring.in(partitions.image().topics())).stream()
-                .filter(router::isLedHere)
+                .filter(queue -> queue.policy().expiresMillis() > 0 && router.isLedHere(queue))
                 .toList();
         used.keySet()
                 .retainAll(ledHere.stream().map(queue -> queue.entry().id()).collect(Collectors.toSet()));
@@ -59,9 +58,13 @@ public final class UnusedQueues {
             if (state.reason() != QueueReason.NO_WORKERS) {
                 used(id);
             } else if (nanos.getAsLong() - since
-                            > TimeUnit.MILLISECONDS.toNanos(queue.declared().expiresMillis())
+                            > TimeUnit.MILLISECONDS.toNanos(queue.policy().expiresMillis())
                     && !queues.isChanging(queue)) {
-                queues.deleteLater(queue, now -> used.getOrDefault(id, since) == since);
+                queues.deleteLater(
+                        queue,
+                        now -> used.getOrDefault(id, since) == since
+                                && now.policy().expiresMillis()
+                                        == queue.policy().expiresMillis());
             }
         });
     }

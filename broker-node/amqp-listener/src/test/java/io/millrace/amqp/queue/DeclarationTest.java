@@ -25,8 +25,10 @@ final class DeclarationTest {
         Declaration old = created(Formats.SECOND, arguments);
         Declaration exact = created(Formats.THIRD, arguments);
 
-        assertThat(List.of(old.priority(100), exact.priority(100))).containsExactly(12, 100);
-        assertThat(List.of(old.ttlMillis("3"), exact.ttlMillis("3"))).containsExactly(100L, 3L);
+        assertThat(List.of(old.policy().priority(100), exact.policy().priority(100)))
+                .containsExactly(12, 100);
+        assertThat(List.of(old.policy().messageTtlMillis("3"), exact.policy().messageTtlMillis("3")))
+                .containsExactly(100L, 3L);
         assertThat(old.settings().limits().ttlMillis()).isEqualTo(100);
         assertThat(exact.settings().limits().ttlMillis()).isEqualTo(7);
     }
@@ -52,7 +54,7 @@ final class DeclarationTest {
         Declaration old = Declaration.ofStored(Map.of("amqp.argument.x-max-priority", "signedint:1000"));
 
         old.check(Namespace.DEFAULT.qualify("old"), declared(Map.of("x-max-priority", 1_000)));
-        assertThat(old.priority(255)).isEqualTo(7);
+        assertThat(old.policy().priority(255)).isEqualTo(7);
     }
 
     @Test

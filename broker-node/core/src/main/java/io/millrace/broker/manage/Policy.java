@@ -1,5 +1,6 @@
 package io.millrace.broker.manage;
 
+import io.millrace.broker.name.NamePattern;
 import io.millrace.broker.name.Namespace;
 import io.millrace.common.Faults;
 import io.millrace.error.FaultException;

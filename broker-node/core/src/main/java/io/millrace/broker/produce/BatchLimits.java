@@ -11,14 +11,11 @@ import io.millrace.broker.metadata.image.TopicConfig;
  * formats 3: earlier releases cannot relay, replicate or recover the largest messages.
  */
 public record BatchLimits(Limits limits) {
-    /** Every topic that the AMQP listener has created has this foreign setting. */
-    private static final String AMQP_MARK = "amqp.durable";
-
     /** Returns the limit of a topic. That of an AMQP queue follows the broker's setting, unless it was lowered. */
     int maxBytes(Topic topic, TopicConfig config, ClusterImage image) {
         boolean isRaised = config.maxBatchBytes() >= Math.min(limits.maxBatchBytes(), Limits.DEFAULT_BATCH_BYTES)
                 && image.formats() >= Formats.THIRD
-                && topic.foreignConfig().containsKey(AMQP_MARK);
+                && topic.queueConfig().isDeclared();
         return isRaised ? limits.maxAmqpBatchBytes() : config.maxBatchBytes();
     }
 

@@ -7,7 +7,6 @@ import io.millrace.broker.queue.source.FoundRecords;
 import io.millrace.broker.queue.source.MessageTerms;
 import io.millrace.broker.queue.source.ReadMemory;
 import io.millrace.broker.queue.source.RecordSource;
-import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.state.PriorityIndex;
 import io.millrace.broker.queue.state.PriorityIndex.Entry;
 import io.millrace.record.LogRecord;
@@ -76,7 +75,7 @@ final class IndexReader {
 
     private boolean needsSizes() {
         return queue.isIndexed()
-                && StrictQueues.hasByteLimit(place.topic(), queue.settings())
+                && queue.policy().hasByteLimit()
                 && !known.backlog().unsized(1).isEmpty();
     }
 

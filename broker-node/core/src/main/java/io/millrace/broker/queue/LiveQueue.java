@@ -4,6 +4,7 @@ import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.CoordinatorThread.Timer;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.queue.source.RecordLoader;
@@ -31,7 +32,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -49,8 +49,6 @@ final class LiveQueue {
     private static final int MANY_WORKERS = 64;
 
     private final UUID topic;
-    private final boolean isStrict;
-    private final boolean isSingleActive;
     private final Shared shared;
     private final Partitions partitions;
     private final CoordinatorThread thread;
@@ -66,10 +64,8 @@ final class LiveQueue {
     /** The workers whose calls wait for a shared turn. */
     private final Set<Worker> awaitingTurn = new HashSet<>();
 
-    private final Predicate<QueueEntry.Settings> indexes;
-
     private QueueEntry entry;
-    private boolean isIndexed;
+    private QueuePolicy policy;
     private int connected;
     private int openRequests;
 
@@ -94,10 +90,7 @@ final class LiveQueue {
     /** @param onDeath called when messages may be dead or have expired, and are kept */
     LiveQueue(Topic topic, QueueEntry entry, Shared shared, DeliveryCounts counts, Runnable onDeath) {
         this.topic = topic.id();
-        this.isStrict = StrictQueues.areOn(topic);
-        this.indexes = settings -> StrictQueues.isIndexed(topic, settings);
-        this.isIndexed = indexes.test(entry.settings());
-        this.isSingleActive = StrictQueues.hasSingleActiveConsumer(topic);
+        this.policy = QueuePolicy.of(topic, entry);
         this.entry = entry;
         this.shared = shared;
         this.partitions = shared.partitions();
@@ -126,11 +119,11 @@ final class LiveQueue {
     }
 
     boolean isStrict() {
-        return isStrict;
+        return policy.isStrict();
     }
 
     boolean hasSingleActiveConsumer() {
-        return isSingleActive;
+        return policy.hasSingleActiveConsumer();
     }
 
     boolean isOfShareGroup() {
@@ -149,17 +142,20 @@ final class LiveQueue {
     }
 
     QueueEntry.Settings settings() {
-        return entry.settings();
+        return policy.settings();
     }
 
-    /** See {@link StrictQueues#isIndexed}. */
+    QueuePolicy policy() {
+        return policy;
+    }
+
     boolean isIndexed() {
-        return isIndexed;
+        return policy.isIndexed();
     }
 
     /** Whether a purge leaves the messages that workers have alone. */
     boolean keepsLeasedInPurge() {
-        return isStrict && StrictQueues.keepLeasedInPurge(partitions.image());
+        return policy.isStrict() && StrictQueues.keepLeasedInPurge(partitions.image());
     }
 
     /** Whether all replicas can store a wide range of settled offsets in one row. */
@@ -216,7 +212,7 @@ final class LiveQueue {
         }
         follow();
         scheduleCheck();
-        if (isStrict) {
+        if (policy.isStrict()) {
             turnFor(worker); // other consumers may be eligible now
         }
         return worker;
@@ -274,7 +270,7 @@ final class LiveQueue {
             turn();
         }
         worker.drain();
-        if (isStrict || worker.options().isExclusive()) {
+        if (policy.isStrict() || worker.options().isExclusive()) {
             turnFor(worker); // other consumers may be eligible now
         }
     }
@@ -300,7 +296,7 @@ final class LiveQueue {
         return !isClosed
                 && (hasWorkers()
                         || openRequests > 0
-                        || isIndexed
+                        || policy.isIndexed()
                         || settings().limits().areSet()
                         || feeds.all().stream().anyMatch(PartitionFeed::awaitsExpiry));
     }
@@ -406,20 +402,31 @@ final class LiveQueue {
 
     // ---- partitions
 
-    /** Applies the current metadata of the queue; null: the queue is deleted. */
-    void changed(@Nullable QueueEntry now) {
-        if (now == null || now.state() == QueueEntry.State.DELETING) {
+    /** Applies the current metadata of the queue's topic, which is null if it is deleted. */
+    void changed(@Nullable Topic known) {
+        QueueEntry now = known == null ? null : known.queueWithId(id());
+        if (known == null || now == null || now.state() == QueueEntry.State.DELETING) {
             end(Fault.of(ErrorCode.UNKNOWN_QUEUE, resource(), "The queue was deleted."));
         } else if (now.mirrored()) {
             end(mirrored(now));
-        } else if (!now.equals(entry)) {
-            if (now.share().readsUncommitted() != entry.share().readsUncommitted()) {
-                feeds.close(); // The next feeds read the log with the new isolation.
-            }
-            entry = now;
-            isIndexed = indexes.test(now.settings());
-            turn();
+        } else {
+            apply(now, QueuePolicy.of(known, now));
         }
+    }
+
+    private void apply(QueueEntry now, QueuePolicy next) {
+        if (now.equals(entry) && next.equals(policy)) {
+            return;
+        }
+        if (now.share().readsUncommitted() != entry.share().readsUncommitted()) {
+            feeds.close(); // The next feeds read the log with the new isolation.
+        }
+        if (next.isStrict() && next.maxAgeMillis() != policy.maxAgeMillis()) {
+            reload(0); // The records in memory have their former expiry.
+        }
+        entry = now;
+        policy = next;
+        turn();
     }
 
     /** Returns the fault for workers of a queue that a link copies. They retry, and so start at its promotion. */

@@ -312,9 +312,7 @@ public final class PartitionFeed {
 
     /** Whether enough records are in memory for the queue's look-ahead and for the workers. */
     private boolean isReadAhead(long now) {
-        int lookAhead = queue.isIndexed()
-                ? StrictQueues.FULL_LOOK_AHEAD
-                : queue.settings().lookAhead();
+        int lookAhead = queue.policy().lookAhead();
         return backlog.ready(now) >= Math.max(lookAhead, Math.min(Dispatcher.MOST, queue.wanted()))
                 || (isStrict && !queue.isIndexed() && backlog.readyBytes() >= LOOK_AHEAD_BYTES);
     }

@@ -11,6 +11,7 @@ import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
@@ -467,7 +468,7 @@ public final class QueueDispatch {
         }
         LiveQueue known = live.get(queue);
         if (known != null) {
-            known.changed(topic == null ? null : topic.queueWithId(queue));
+            known.changed(topic);
             known.follow();
             if (known.isIdle()) {
                 live.remove(queue);
@@ -487,7 +488,7 @@ public final class QueueDispatch {
     }
 
     private static boolean isLimited(Topic topic, QueueEntry entry) {
-        return entry.isActive()
-                && (entry.settings().limits().areSet() || StrictQueues.isIndexed(topic, entry.settings()));
+        QueuePolicy policy = QueuePolicy.of(topic, entry);
+        return entry.isActive() && (policy.settings().limits().areSet() || policy.isIndexed());
     }
 }

@@ -64,7 +64,7 @@ final class QueueLimitEnforcer {
         this.holes = holes;
         this.retiring = retiring;
         this.isStrict = StrictQueues.areOn(place.topic());
-        this.hasPriorities = StrictQueues.hasPriorities(place.topic());
+        this.hasPriorities = queue.policy().hasPriorities();
         if (isStrict) {
             backlog.strict();
         }

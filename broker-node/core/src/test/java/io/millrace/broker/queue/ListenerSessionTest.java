@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.policy.QueueConfig;
 import io.millrace.broker.queue.QueueRig.Hands;
-import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.QueueStats;
@@ -40,7 +40,7 @@ final class ListenerSessionTest {
     }
 
     private QueueRig open(String name, Map<String, String> arguments) {
-        Map<String, String> config = new HashMap<>(StrictQueues.MARK);
+        Map<String, String> config = new HashMap<>(QueueConfig.STRICT);
         config.putAll(arguments);
         Hook counter = (step, proposal) -> {
             entries.addAndGet(step == Step.PROPOSED ? 1 : 0);

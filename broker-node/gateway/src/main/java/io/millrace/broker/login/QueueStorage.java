@@ -14,9 +14,6 @@ import java.util.function.Supplier;
  * {@code amqp-QUEUE-RANDOM}, with the queue's name cut and reduced to the characters of topics. Thread safe.
  */
 public record QueueStorage(Supplier<ClusterImage> image) {
-    /** The listener stores this setting with each of its topics. Clients cannot set or remove it. */
-    private static final String MARK = "amqp.durable";
-
     /** The number of characters of a queue's name that the name of its topic contains. */
     private static final int MAX_READABLE = 200;
 
@@ -24,7 +21,7 @@ public record QueueStorage(Supplier<ClusterImage> image) {
     public List<String> queues(QualifiedName name) {
         Topic topic =
                 name.name().startsWith(Access.STORAGE_PREFIX) ? image.get().topic(name) : null;
-        if (topic == null || !topic.foreignConfig().containsKey(MARK)) {
+        if (topic == null || !topic.queueConfig().isDeclared()) {
             return List.of();
         }
         String readable = topic.name()

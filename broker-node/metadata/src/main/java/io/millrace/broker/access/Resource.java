@@ -14,6 +14,9 @@ public record Resource(Kind kind, String name) {
     /** All queues at once: it needs a rule for all, and a rule that denies any of them denies it. No queue has this name. */
     public static final Resource EVERY_QUEUE = queue("\0");
 
+    /** All topics and exchanges at once, in the same way. */
+    public static final Resource EVERY_TOPIC = topic(EVERY_QUEUE.name());
+
     /** The names are part of the storage format. */
     public enum Kind {
         TOPIC,
@@ -70,7 +73,7 @@ public record Resource(Kind kind, String name) {
 
     /** Returns the name for messages. */
     public String shownName() {
-        return this.equals(EVERY_QUEUE) ? "*" : name;
+        return this.equals(EVERY_QUEUE) || this.equals(EVERY_TOPIC) ? "*" : name;
     }
 
     /** Returns the text for the field {@code resource} of errors: {@code topic/orders}. */

@@ -45,7 +45,7 @@ public final class Rules {
             if (rule.effect() == Rule.Effect.ALLOW) {
                 allowed.computeIfAbsent(rule.namespace(), any -> new HashSet<>())
                         .add(rule.subject());
-            } else if (rule.kind() == Resource.Kind.QUEUE) {
+            } else if (rule.kind() == Resource.Kind.QUEUE || rule.kind() == Resource.Kind.TOPIC) {
                 names.computeIfAbsent(Resource.EVERY_QUEUE.name(), any -> new ArrayList<>())
                         .add(rule);
             }

@@ -2,10 +2,10 @@ package io.millrace.tiered.restore;
 
 import com.google.common.base.Utf8;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.TopicName;
-import io.millrace.broker.queue.source.StrictQueues;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeSet;
@@ -49,7 +49,8 @@ record QueueCopies(ClusterImage image) {
                     : queue.withName(name).withSettings(queue.settings().keepingMessages());
             queues.put(restored.name(), restored);
         }
-        return topic.withQueues(queues).withConfig(topic.config(), StrictQueues.keepingMessages(topic.foreignConfig()));
+        return topic.withQueues(queues)
+                .withQueueConfig(topic.queueConfig().keepingMessages(image.formats() >= Formats.FOURTH));
     }
 
     static String freeName(String name, Predicate<String> isTaken) {

@@ -18,7 +18,6 @@ import io.millrace.broker.metadata.layout.Balance;
 import io.millrace.broker.metadata.restore.RestoreChanges;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
-import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.internal.v1.RestoreRow;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -102,9 +101,8 @@ record Translation(ClusterImage source, RestoreRow restore) {
                             partition.keys(), List.of(), List.of(new Topic.Link(shard, 0, epochBase)));
                 })
                 .toList();
-        Topic kept = restore.hasTopic()
-                ? topic.withConfig(topic.config(), StrictQueues.withoutClients(topic.foreignConfig()))
-                : topic;
+        Topic kept =
+                restore.hasTopic() ? topic.withQueueConfig(topic.queueConfig().withoutClients()) : topic;
         return kept.copiedAs(id(topic.id()), name(topic))
                 .withPartitions(partitions)
                 .withQueues(queues(topic))
@@ -173,7 +171,7 @@ record Translation(ClusterImage source, RestoreRow restore) {
         return restored.build();
     }
 
-    /** Returns the source's namespaces and exchanges, without the bindings to queues that are not restored. */
+    /** Returns the source's namespaces, policies and exchanges, without the bindings to queues that are not restored. */
     NamespaceSet namespaces() {
         Map<Namespace, ExchangeSet> all = new HashMap<>();
         source.namespaces().exchanges().forEach((namespace, exchanges) -> {
@@ -181,7 +179,7 @@ record Translation(ClusterImage source, RestoreRow restore) {
             kept.replaceAll((name, exchange) -> exchange.without(binding -> isDangling(namespace, binding.target())));
             all.put(namespace, new ExchangeSet(kept));
         });
-        return new NamespaceSet(all);
+        return new NamespaceSet(all, source.namespaces().policies());
     }
 
     private boolean isDangling(Namespace namespace, BindingEntry.Target target) {

@@ -67,7 +67,7 @@ public record DelayedMessages(QueueAdmin admin, RecordLoader loader) {
             if (record == null) {
                 throw refused(queue, "There is no message at offset " + offset + " of partition " + partition + ".");
             }
-            terms = source.terms(List.of(record), known.queue().settings()).get(0);
+            terms = source.terms(List.of(record), known.policy().settings()).get(0);
         }
         if (terms.dueMicros() == 0) {
             throw refused(queue, "The message at offset " + offset + " was not published with a delay.");

@@ -195,7 +195,7 @@ public final class MessageScan {
     private Step waiting(long from, ReadMemory memory) {
         long first = new RowCounts(place, source.queue())
                 .firstWithoutRow(core.admin().partitions().image());
-        FoundRecords read = source.next(Math.max(from, first), queue.queue().settings(), memory);
+        FoundRecords read = source.next(Math.max(from, first), queue.policy().settings(), memory);
         NavigableMap<Long, QueueRecord> found = new TreeMap<>();
         read.forEachUnsettled((offset, terms, record) -> found.put(
                 offset, QueueRecord.delayed(new QueueChange.Delayed(offset, terms.dueMicros(), terms.facts()), 0)));

@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
+import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataTerm;
@@ -63,11 +64,12 @@ public record QueueAdmin(
     private static final int FARTHEST_AHEAD = 100_000;
     private static final int MAX_FURTHER_QUEUES = 5_000;
 
-    /** The AMQP listener stores a queue's dead-letter exchange as this setting of its topic. */
-    private static final String DEAD_LETTER_EXCHANGE = "amqp.argument.x-dead-letter-exchange";
-
     /** A queue and its topic. */
     public record Named(Topic topic, QueueEntry queue) {
+        public QueuePolicy policy() {
+            return QueuePolicy.of(topic, queue);
+        }
+
         public QualifiedName qualifiedName() {
             return topic.namespace().qualify(queue.name());
         }
@@ -210,6 +212,7 @@ public record QueueAdmin(
                 .toList();
     }
 
+    /** Changes the settings that differ from the {@link QueuePolicy#shownSettings shown} ones. */
     public Named alter(Caller caller, String name, Settings settings) {
         return caller.change(Operation.ALTER, Resource.queue(name))
                 .with(settings.toString())
@@ -217,6 +220,14 @@ public record QueueAdmin(
     }
 
     private Named setSettings(Caller caller, String name, Settings settings) {
+        Named after = previewAlter(caller, name, settings);
+        metadata.topics().putQueue(after.topic().id(), after.queue());
+        return get(caller, name);
+    }
+
+    /** Makes the checks of {@link #alter} and returns its result, but stores nothing. */
+    public Named previewAlter(Caller caller, String name, Settings settings) {
+        caller.check(Operation.ALTER, Resource.queue(name));
         Named known = changeable(caller, name);
         requireTarget(caller, settings);
         throwIf(fault(name, settings));
@@ -230,22 +241,29 @@ public record QueueAdmin(
                     known.queue().resource(),
                     "lease_millis cannot be changed after the queue is created, because workers may hold leases of that duration.");
         }
-        metadata.topics().putQueue(known.topic().id(), known.queue().withSettings(settings));
-        return get(caller, name);
+        Named after = new Named(
+                known.topic(), known.queue().withSettings(known.policy().altered(name, settings)));
+        if (known.policy().refusesSurplus()
+                && (after.policy().maxLength() != known.policy().maxLength()
+                        || after.policy().maxBytes() != known.policy().maxBytes())) {
+            // A leader of an earlier release would drop the messages beyond the new limit.
+            Formats.require(Formats.FOURTH, metadata.image(), "Changing the length of a queue with reject-publish");
+        }
+        return after;
     }
 
     /** Whether a change decides which messages are copied as dead letters, or where to. */
     private static boolean movesOtherRecords(Named known, Settings after) {
-        Settings before = known.queue().settings();
-        return copiesDead(known.topic(), after)
+        Settings before = known.policy().shownSettings();
+        return copiesDead(known.policy(), after)
                 && (!after.deadLetterTopic().equals(before.deadLetterTopic())
                         || !after.limits().equals(before.limits())
                         || after.maxFailures() != before.maxFailures());
     }
 
     /** Whether a queue copies its dead messages to a topic, or to an AMQP exchange. */
-    private static boolean copiesDead(Topic topic, Settings settings) {
-        return !settings.deadLetterTopic().isEmpty() || topic.foreignConfig().containsKey(DEAD_LETTER_EXCHANGE);
+    private static boolean copiesDead(QueuePolicy policy, Settings settings) {
+        return !settings.deadLetterTopic().isEmpty() || policy.deadLetterExchange() != null;
     }
 
     private static void requireTarget(Caller caller, Settings settings) {

@@ -82,9 +82,8 @@ public record QueueHistory(QueueAdmin admin) {
     private long purgeEach(
             Caller caller, String queue, int partition, StartPoint before, boolean dryRun, long deadlineNanos) {
         Named known = admin.changeable(caller, queue);
-        boolean keepsDelayed =
-                StrictQueues.isIndexed(known.topic(), known.queue().settings())
-                        && StrictQueues.keepLeasedInPurge(admin.partitions().image());
+        boolean keepsDelayed = known.policy().isIndexed()
+                && StrictQueues.keepLeasedInPurge(admin.partitions().image());
         boolean writesRuns = admin.partitions().image().formats() >= Formats.FOURTH;
         long purged = 0;
         for (int number : QueueAdmin.numbers(known, partition)) {

@@ -1,6 +1,7 @@
 package io.millrace.broker.queue.source;
 
 import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.record.KeyHash;
 import io.millrace.record.LogRecord;
@@ -30,13 +31,13 @@ public record MessageTerms(RecordFacts facts, long dueMicros) {
      */
     record Rules(boolean keyed, long ttlMillis, int highestPriority, boolean isStrict) {
         static Rules of(Topic topic, QueueEntry.Settings settings) {
-            boolean isExact = StrictQueues.areExact(topic.foreignConfig());
+            boolean isExact = topic.queueConfig().isExact();
             long ttl = settings.limits().ttlMillis();
             return new Rules(
                     settings.keyed(),
                     // In the settings 0 means unlimited, so a time to live of 0 is stored as 1 ms.
                     ttl == 0 ? Long.MAX_VALUE : isExact && ttl == 1 ? 0 : ttl,
-                    isExact ? StrictQueues.HIGHEST_PRIORITY : ReservedHeaders.HIGHEST_PRIORITY,
+                    isExact ? QueuePolicy.HIGHEST_PRIORITY : ReservedHeaders.HIGHEST_PRIORITY,
                     StrictQueues.areOn(topic));
         }
     }

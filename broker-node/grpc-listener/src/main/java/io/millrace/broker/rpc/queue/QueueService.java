@@ -198,13 +198,14 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     @Override
     public void alterQueue(AlterQueueRequest request, StreamObserver<AlterQueueResponse> responses) {
         Unary.answer(responses, errors, () -> {
-            QueueEntry known =
-                    admin().get(Callers.current(), request.getQueue()).queue();
+            Named known = admin().get(Callers.current(), request.getQueue());
             return AlterQueueResponse.newBuilder()
                     .setQueue(QueueWire.summary(admin().alter(
                                     Callers.current(),
-                                    known.name(),
-                                    QueueWire.settings(request.getSettings(), known.settings()))))
+                                    request.getQueue(),
+                                    QueueWire.settings(
+                                            request.getSettings(),
+                                            known.policy().shownSettings()))))
                     .build();
         });
     }

@@ -37,7 +37,7 @@ final class QueueWire {
                 .setQueue(known.queue().name())
                 .setId(IdBytes.of(known.queue().id()))
                 .setTopic(known.topic().name())
-                .setSettings(settings(known.queue().settings()))
+                .setSettings(settings(known.policy().shownSettings()))
                 .setInTransition(known.queue().state() != QueueEntry.State.LIVE)
                 .build();
     }

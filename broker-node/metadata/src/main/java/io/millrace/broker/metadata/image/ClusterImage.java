@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.policy.PolicySet;
 import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.quota.QuotaRules;
@@ -190,6 +191,10 @@ public record ClusterImage(
     /** Returns the topic that has a queue of this name; null: there is none. */
     public @Nullable Topic queueTopic(QualifiedName queue) {
         return topics.ofQueue(queue);
+    }
+
+    public PolicySet policies(Namespace namespace) {
+        return namespaces.policies(namespace);
     }
 
     public ExchangeSet exchanges(Namespace namespace) {

@@ -65,7 +65,10 @@ public final class QueueChanges {
                     "A queue can be created together with its topic only in state LIVE, with exactly one"
                             + " partition, and if the cluster uses formats 2 or later.");
         }
-        return TopicChanges.create(image, topic, created -> created.declared(queue));
+        return TopicChanges.create(
+                image,
+                topic,
+                created -> PolicyChanges.applied(created.declared(queue), image.policies(topic.namespace())));
     }
 
     /** Deletes a topic with its only queue. The leader of the partition's shard deletes the partition. */
@@ -88,7 +91,7 @@ public final class QueueChanges {
     private static Outcome with(ClusterImage image, Topic topic, QueueEntry queue) {
         Map<String, QueueEntry> next = new HashMap<>(topic.queues());
         next.put(queue.name(), queue);
-        return Outcome.changed(image.withTopic(topic.withQueues(next)));
+        return Outcome.changed(withQueues(image, topic, next));
     }
 
     public static Outcome remove(ClusterImage image, UUID topicId, UUID queue) {
@@ -100,7 +103,15 @@ public final class QueueChanges {
         Map<String, QueueEntry> next = new HashMap<>(topic.queues());
         next.remove(known.name());
         return Outcome.changed(ExchangeChanges.withoutQueue(
-                image.withTopic(topic.withQueues(next)), topic.namespace().qualify(known.name())));
+                withQueues(image, topic, next), topic.namespace().qualify(known.name())));
+    }
+
+    private static ClusterImage withQueues(ClusterImage image, Topic topic, Map<String, QueueEntry> queues) {
+        Topic next = topic.withQueues(queues);
+        return image.withTopic(
+                queues.keySet().equals(topic.queues().keySet())
+                        ? next
+                        : PolicyChanges.applied(next, image.policies(topic.namespace())));
     }
 
     private static Outcome refused(ErrorCode code, String queue, String message) {

@@ -109,6 +109,20 @@ public record QueueEntry(
                     deadLetterTopic);
         }
 
+        public Settings withLimits(QueueLimits next, int failures) {
+            return new Settings(
+                    leaseMillis,
+                    failures,
+                    keyed,
+                    backoff,
+                    retryDelayMillis,
+                    maxRetryDelayMillis,
+                    paused,
+                    lookAhead,
+                    next,
+                    deadLetterTopic);
+        }
+
         /** Returns these settings without limits and without a dead-letter topic. */
         public Settings keepingMessages() {
             return new Settings(

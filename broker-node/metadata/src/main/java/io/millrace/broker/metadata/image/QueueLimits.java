@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.image;
 
+import io.millrace.broker.metadata.policy.PolicyKey;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +15,7 @@ public record QueueLimits(long ttlMillis, long maxMessages, long maxBytes, boole
     public static final QueueLimits NONE = new QueueLimits(0, 0, 0, false);
 
     /** The maximum time to live: 10 years. */
-    public static final long LONGEST_MILLIS = 3_650L * 24 * 3_600_000;
+    public static final long LONGEST_MILLIS = PolicyKey.LONGEST_MILLIS;
 
     /** Whether any limit is set. */
     public boolean areSet() {

@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.layout.Affinity;
 import io.millrace.broker.metadata.layout.Balance;
 import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.link.TopicMode;
+import io.millrace.broker.metadata.policy.QueueConfig;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.replication.state.PartitionId;
@@ -150,6 +151,14 @@ public record Topic(
                 .filter(one -> one.id().equals(queue))
                 .findAny()
                 .orElse(null);
+    }
+
+    public QueueConfig queueConfig() {
+        return new QueueConfig(foreignConfig);
+    }
+
+    public Topic withQueueConfig(QueueConfig next) {
+        return next.stored().equals(foreignConfig) ? this : withConfig(config, next.stored());
     }
 
     public Topic withState(State next) {

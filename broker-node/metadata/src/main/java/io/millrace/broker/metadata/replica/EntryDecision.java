@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.image.ExchangeChanges;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.NamespaceChanges;
+import io.millrace.broker.metadata.image.PolicyChanges;
 import io.millrace.broker.metadata.image.QueueChanges;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.layout.Reassignment;
@@ -265,6 +266,7 @@ final class EntryDecision {
             case BACKUP -> changeBackups(image, entry.getBackup());
             case RESTORE -> RestoreEntries.decide(image, entry.getRestore());
             case MIRROR -> MirrorCommands.decide(image, entry.getMirror());
+            case POLICY -> PolicyChanges.decide(image, entry.getPolicy());
             case LIST -> throw new IllegalArgumentException("command lists cannot be nested");
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };

@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.exchange.BindingEntry.Target;
 import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.exchange.ExchangeSet;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
+import io.millrace.broker.metadata.policy.PolicySet;
 import io.millrace.broker.name.Namespace;
 import io.millrace.common.RowGroups;
 import io.millrace.internal.v1.BindingRow;
@@ -16,6 +17,7 @@ import io.millrace.internal.v1.ExchangeRow;
 import io.millrace.internal.v1.ExchangeRows;
 import io.millrace.internal.v1.ExchangeRowsOrBuilder;
 import io.millrace.internal.v1.NamespaceRow;
+import io.millrace.internal.v1.PolicySetRow;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,7 +28,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Converts namespaces, exchanges and bindings to and from their rows. Pure. */
+/** Converts namespaces, exchanges, bindings and policies to and from their rows. Pure. */
 final class ExchangeCodec {
     private ExchangeCodec() {}
 
@@ -103,6 +105,15 @@ final class ExchangeCodec {
                 }
             }
         }
+        if (before.policies() != after.policies()) {
+            Sets.difference(before.policies().keySet(), after.policies().keySet())
+                    .forEach(namespace -> gone.add(PolicySet.EMPTY.row(namespace)));
+            after.policies().forEach((namespace, policies) -> {
+                if (!policies.equals(before.policies(namespace))) {
+                    put.add(policies.row(namespace));
+                }
+            });
+        }
         return new Difference(put, gone);
     }
 
@@ -149,6 +160,8 @@ final class ExchangeCodec {
                 part.addBindings(binding);
             } else if (row instanceof NamespaceRow namespace) {
                 part.addNamespaces(namespace);
+            } else if (row instanceof PolicySetRow policies) {
+                part.addPolicies(policies);
             }
         }
         return part.build();
@@ -171,7 +184,10 @@ final class ExchangeCodec {
                     (any, exchanges) ->
                             apply(exchanges, putIn.getOrDefault(changed, none), goneFrom.getOrDefault(changed, none)));
         }
-        return new NamespaceSet(all);
+        Map<Namespace, PolicySet> policies = new HashMap<>(before.policies());
+        gone.getPoliciesList().forEach(row -> policies.remove(Namespace.ofStored(row.getNamespace())));
+        put.getPoliciesList().forEach(row -> policies.put(Namespace.ofStored(row.getNamespace()), PolicySet.of(row)));
+        return new NamespaceSet(all, policies);
     }
 
     private static Map<Namespace, ExchangeRows.Builder> byNamespace(ExchangeRows rows) {

@@ -7,12 +7,13 @@ import io.millrace.internal.v1.BindingRow;
 import io.millrace.internal.v1.ExchangeRow;
 import io.millrace.internal.v1.ExchangeRows;
 import io.millrace.internal.v1.NamespaceRow;
+import io.millrace.internal.v1.PolicySetRow;
 import io.millrace.storage.Family;
 import io.millrace.storage.Rows;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** Stores namespaces, exchanges and bindings as rows of the metadata shard. {@code metadata.proto} has the keys. Pure. */
+/** Stores namespaces, exchanges, bindings and policies as rows of the metadata shard. {@code metadata.proto} has the keys. Pure. */
 final class ExchangeStore {
     /** Ends the namespace in a key. UTF-8 never contains it. */
     private static final int SEPARATOR = 0xFF;
@@ -29,6 +30,9 @@ final class ExchangeStore {
         }
         for (byte[] value : MetadataRows.values(rows, 'y')) {
             all.addBindings(BindingRow.parseFrom(value));
+        }
+        for (byte[] value : MetadataRows.values(rows, 'p')) {
+            all.addPolicies(PolicySetRow.parseFrom(value));
         }
         return ExchangeCodec.apply(NamespaceSet.ONLY_DEFAULT, all.build(), ExchangeRows.getDefaultInstance());
     }
@@ -52,6 +56,9 @@ final class ExchangeStore {
                 key.write(SEPARATOR);
             }
             key.writeBytes(exchange.getName().getBytes(StandardCharsets.UTF_8));
+        } else if (row instanceof PolicySetRow policies) {
+            key.write('p');
+            key.writeBytes(policies.getNamespaceBytes().toByteArray());
         } else {
             key.write('y');
             key.writeBytes(row.toByteArray());

@@ -133,7 +133,8 @@ public final class MetadataShard {
                     PUT_EXCHANGE,
                     REMOVE_EXCHANGE,
                     BIND,
-                    UNBIND -> true;
+                    UNBIND,
+                    POLICY -> true;
             default -> false;
         };
     }

@@ -7,13 +7,14 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.Bind;
 import io.millrace.internal.v1.MetadataEntry;
+import io.millrace.internal.v1.PolicyCommand;
 import io.millrace.internal.v1.PutExchange;
 import io.millrace.internal.v1.PutNamespace;
 import io.millrace.internal.v1.RemoveExchange;
 import io.millrace.internal.v1.RemoveNamespace;
 import io.millrace.internal.v1.Unbind;
 
-/** Changes namespaces, exchanges and bindings. Each method is one {@link MetadataShard#change}. Thread safe. */
+/** Changes namespaces, exchanges, bindings and policies. Each method is one {@link MetadataShard#change}. Thread safe. */
 public record NamespaceEntries(MetadataShard metadata) {
     /** Creates a namespace, unless it exists. */
     public ClusterImage put(Namespace namespace) {
@@ -52,6 +53,12 @@ public record NamespaceEntries(MetadataShard metadata) {
     public ClusterImage unbind(Namespace namespace, String source, BindingEntry binding) {
         return changeExchanges(MetadataEntry.newBuilder()
                 .setUnbind(Unbind.newBuilder().setBinding(ExchangeCodec.row(namespace, source, binding))));
+    }
+
+    public void changePolicies(Namespace namespace, PolicyCommand.Builder command) {
+        Formats.require(
+                Formats.FOURTH, metadata.image(), command.hasSetQuorumDefault() ? "A default queue type" : "A policy");
+        var unused = metadata.change(MetadataEntry.newBuilder().setPolicy(command.setNamespace(namespace.stored())));
     }
 
     private ClusterImage changeExchanges(MetadataEntry.Builder entry) {

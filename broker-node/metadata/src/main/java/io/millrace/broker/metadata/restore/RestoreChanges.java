@@ -14,6 +14,7 @@ import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.PolicyChanges;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -142,11 +143,13 @@ public final class RestoreChanges {
         Outcome outcome = TopicChanges.create(
                 image,
                 intent,
-                created -> created.restoring()
-                        .withPartitions(placed(wanted, created))
-                        .withQueues(queues)
-                        .withAffinity(wanted.affinity())
-                        .withMode(wanted.mode()));
+                created -> PolicyChanges.applied(
+                        created.restoring()
+                                .withPartitions(placed(wanted, created))
+                                .withQueues(queues)
+                                .withAffinity(wanted.affinity())
+                                .withMode(wanted.mode()),
+                        image.policies(wanted.namespace())));
         if (!(outcome instanceof Outcome.Changed changed)) {
             return outcome;
         }

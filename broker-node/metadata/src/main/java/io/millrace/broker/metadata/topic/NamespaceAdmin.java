@@ -43,6 +43,10 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
         throw namespace.unknown().asException();
     }
 
+    public PolicyAdmin policies() {
+        return new PolicyAdmin(metadata);
+    }
+
     /** Returns whether a namespace exists, as far as this broker knows. */
     public boolean exists(Namespace namespace) {
         return partitions.image().namespaces().contains(namespace);

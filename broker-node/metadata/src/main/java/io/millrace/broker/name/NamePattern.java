@@ -1,4 +1,4 @@
-package io.millrace.broker.manage;
+package io.millrace.broker.name;
 
 import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
@@ -43,8 +43,13 @@ public final class NamePattern {
 
     /** Whether a part of the name matches. Fails with INVALID_REQUEST if that takes too many steps. */
     public boolean isFoundIn(String name) {
+        return isFoundIn(name, new Budget(MAX_STEPS));
+    }
+
+    /** Does the same with a limit that several matches share. */
+    public boolean isFoundIn(String name, Budget budget) {
         try {
-            return pattern.matcher(new CountedName(name))
+            return pattern.matcher(new CountedName(name, budget))
                     .useTransparentBounds(true)
                     .find();
         } catch (StackOverflowError e) {
@@ -56,16 +61,22 @@ public final class NamePattern {
         return Faults.invalid("", "The regular expression " + why + ".");
     }
 
-    private static final class CountedName implements CharSequence {
-        private final String name;
-        private int steps;
+    /** The remaining steps of some matches. Used by one thread. */
+    public static final class Budget {
+        private long steps;
 
-        CountedName(String name) {
-            this.name = name;
+        public Budget(long steps) {
+            this.steps = steps;
         }
 
+        public boolean isSpent() {
+            return steps < 0;
+        }
+    }
+
+    private record CountedName(String name, Budget budget) implements CharSequence {
         private String read() {
-            if (++steps > MAX_STEPS) {
+            if (--budget.steps < 0) {
                 throw invalid("needs too much backtracking. Simplify it");
             }
             return name;

@@ -1,4 +1,4 @@
-package io.millrace.broker.manage;
+package io.millrace.broker.name;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
