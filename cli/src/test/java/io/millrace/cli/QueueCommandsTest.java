@@ -10,6 +10,7 @@ import io.millrace.testing.FullStage;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -91,5 +92,30 @@ class QueueCommandsTest {
         assertThat(fake.err()).contains("was not published with a delay");
         assertThat(run(millrace, 0, "queue", "delete", queue, "--force")).isEqualTo("deleted queue " + queue + "\n");
         run(millrace, 6, "work", queue, "--exec", "true");
+    }
+
+    private int runOnTerminal(Sandbox millrace, String answer, String command) {
+        fake = new FakeTerminal();
+        return Main.run(
+                fake.with(answer, Map.of(), true), (command + " --bootstrap " + millrace.bootstrap()).split(" ", -1));
+    }
+
+    @Test
+    void deletionsAreConfirmedOnlyOnATerminal(Sandbox millrace) {
+        String queue = millrace.name("guarded");
+        String topic = millrace.topic("shared");
+        String discard = "queue dead " + queue + " --discard";
+        String delete = "queue delete " + queue + " --delete-topic";
+        run(millrace, 0, "queue", "create", queue, "--topic", topic);
+
+        assertThat(runOnTerminal(millrace, "no", discard)).isOne();
+        assertThat(runOnTerminal(millrace, "", discard + " --yes")).isZero();
+        run(millrace, 0, "queue", "dead", queue, "--discard");
+        assertThat(runOnTerminal(millrace, "", delete)).isOne();
+        assertThat(fake.err()).contains(topic, "Nothing was deleted");
+        assertThat(runOnTerminal(millrace, queue, delete)).isZero();
+
+        run(millrace, 0, "queue", "create", queue, "--topic", millrace.topic("scripted"));
+        run(millrace, 0, "queue", "delete", queue, "--delete-topic");
     }
 }

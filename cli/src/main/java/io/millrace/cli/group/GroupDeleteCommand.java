@@ -1,12 +1,10 @@
 package io.millrace.cli.group;
 
 import io.millrace.cli.command.ClientCommand;
+import io.millrace.cli.command.Confirmation;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.MillraceClient;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -40,10 +38,8 @@ final class GroupDeleteCommand extends ClientCommand {
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
         if (!yes) {
-            terminal.err().print("Type the group name to permanently delete its committed offsets: ");
-            terminal.err().flush();
-            String answer = new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8)).readLine();
-            if (answer == null || !answer.trim().equals(name)) {
+            String prompt = "Type the group name to permanently delete its committed offsets";
+            if (!Confirmation.isTyped(terminal, prompt, name)) {
                 printError("Nothing was deleted.");
                 return ExitCode.FAILURE;
             }

@@ -11,7 +11,9 @@ import picocli.CommandLine.Parameters;
         header = "Create a namespace.",
         footer = {"", "Examples:", "  millrace namespace create acme"})
 final class NamespaceCreateCommand extends ClientCommand {
-    @Parameters(paramLabel = "NAME", description = "Namespace name: 1 to 63 letters, digits, '.', '_' and '-'.")
+    @Parameters(
+            paramLabel = "NAME",
+            description = "Namespace name: 1 to 63 letters, digits, '.', '_', '-', '/', ':' and '@'.")
     private String name = "";
 
     @Override

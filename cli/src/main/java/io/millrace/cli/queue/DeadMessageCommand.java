@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 /** A command that selects dead messages, and prints their numbers by reason. */
 abstract class DeadMessageCommand extends ListingCommand {
     @Parameters(paramLabel = "QUEUE", description = "Queue name.")
-    private String name = "";
+    protected String name = "";
 
     @Option(names = "--reason", paramLabel = "REASON", description = "Only messages with exactly this reason.")
     private @Nullable String reason;
@@ -30,7 +30,7 @@ abstract class DeadMessageCommand extends ListingCommand {
     protected final ExitCode resolve(
             MillraceClient client, QueueInspector.Action action, @Nullable String source, String effect) {
         QueueInspector queue = client.queues().inspect(name);
-        QueueInspector.Selection which = new QueueInspector.Selection(range.ranges(), reason, source);
+        QueueInspector.Selection which = selection(source);
         QueueInspector.Outcome outcome = dryRun ? queue.plan(action, which) : queue.resolve(action, which);
         if (isForScripts()) {
             printValue(outcome);
@@ -54,5 +54,9 @@ abstract class DeadMessageCommand extends ListingCommand {
 
     protected final String effect(String participle) {
         return (dryRun ? " would be " : " ") + participle;
+    }
+
+    protected final QueueInspector.Selection selection(@Nullable String source) {
+        return new QueueInspector.Selection(range.ranges(), reason, source);
     }
 }

@@ -1,8 +1,11 @@
 package io.millrace.cli.queue;
 
+import io.millrace.cli.command.Confirmation;
 import io.millrace.cli.command.ExitCode;
+import io.millrace.cli.output.Figures;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueInspector;
+import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -25,6 +28,11 @@ final class QueueDeadCommand extends DeadMessageCommand {
     @Option(names = "--discard", description = "Remove the selected messages from the queue.")
     private boolean discards;
 
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not prompt for confirmation of --discard. Without a terminal, there is no prompt.")
+    private boolean yes;
+
     @Override
     protected void check() {
         rejectIf(redrives && discards, "specify --redrive or --discard, not both");
@@ -32,9 +40,24 @@ final class QueueDeadCommand extends DeadMessageCommand {
     }
 
     @Override
-    protected ExitCode run(MillraceClient client) {
+    protected ExitCode run(MillraceClient client) throws IOException {
+        if (discards && !dryRun && !yes && Confirmation.isPossible(terminal) && !isConfirmed(client)) {
+            printError("Nothing was deleted.");
+            return ExitCode.FAILURE;
+        }
         return discards
                 ? resolve(client, QueueInspector.Action.DISCARD, null, effect("discarded"))
                 : resolve(client, QueueInspector.Action.REDRIVE, null, redrives ? effect("redriven") : "");
+    }
+
+    private boolean isConfirmed(MillraceClient client) throws IOException {
+        long messages = client.queues()
+                .inspect(name)
+                .plan(QueueInspector.Action.DISCARD, selection(null))
+                .messages();
+        return Confirmation.isTyped(
+                terminal,
+                "Type the queue name to permanently discard " + Figures.count(messages, "dead message"),
+                name);
     }
 }

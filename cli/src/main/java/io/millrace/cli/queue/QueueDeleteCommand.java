@@ -1,8 +1,10 @@
 package io.millrace.cli.queue;
 
 import io.millrace.cli.command.ClientCommand;
+import io.millrace.cli.command.Confirmation;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.MillraceClient;
+import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -31,8 +33,17 @@ final class QueueDeleteCommand extends ClientCommand {
             description = "Also delete the topic and all its messages. The topic must have no other queues.")
     private boolean deletesTopic;
 
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not prompt for confirmation of --delete-topic. Without a terminal, there is no prompt.")
+    private boolean yes;
+
     @Override
-    protected ExitCode run(MillraceClient client) {
+    protected ExitCode run(MillraceClient client) throws IOException {
+        if (deletesTopic && !yes && Confirmation.isPossible(terminal) && !isConfirmed(client)) {
+            printError("Nothing was deleted.");
+            return ExitCode.FAILURE;
+        }
         if (deletesTopic) {
             client.queues().deleteWithTopic(name, force);
         } else {
@@ -40,5 +51,14 @@ final class QueueDeleteCommand extends ClientCommand {
         }
         print("deleted queue " + name + (deletesTopic ? " and its topic" : ""));
         return ExitCode.OK;
+    }
+
+    private boolean isConfirmed(MillraceClient client) throws IOException {
+        String topic = client.queues().describe(name).queue().topic();
+        return Confirmation.isTyped(
+                terminal,
+                "This also deletes topic " + topic
+                        + " with all its records, which consumer groups may still need. Type the queue name to delete both permanently",
+                name);
     }
 }

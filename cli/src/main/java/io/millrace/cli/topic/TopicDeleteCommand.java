@@ -1,15 +1,13 @@
 package io.millrace.cli.topic;
 
 import io.millrace.cli.command.ClientCommand;
+import io.millrace.cli.command.Confirmation;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.output.Figures;
 import io.millrace.client.Admin;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.PartitionDescription;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -42,12 +40,9 @@ final class TopicDeleteCommand extends ClientCommand {
             long records = admin.describeTopic(name).partitions().stream()
                     .mapToLong(PartitionDescription::records)
                     .sum();
-            terminal.err()
-                    .print("Topic " + name + " contains " + Figures.count(records, "record")
-                            + ". Type the topic name to delete it permanently: ");
-            terminal.err().flush();
-            String answer = new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8)).readLine();
-            if (answer == null || !answer.trim().equals(name)) {
+            String prompt = "Topic " + name + " contains " + Figures.count(records, "record")
+                    + ". Type the topic name to delete it permanently";
+            if (!Confirmation.isTyped(terminal, prompt, name)) {
                 printError("Nothing was deleted.");
                 return ExitCode.FAILURE;
             }
