@@ -47,9 +47,9 @@ public record ClientConfig(
         String namespace) {
 
     public ClientConfig {
-        if (!namespace.matches("[a-zA-Z0-9._-]{0,63}")) {
+        if (!namespace.matches("[a-zA-Z0-9._/:@-]{0,63}")) {
             throw new IllegalArgumentException(
-                    "namespace must be at most 63 characters from a-z A-Z 0-9 . _ -, not '" + namespace + "'");
+                    "namespace must be at most 63 characters from a-z A-Z 0-9 . _ - / : @, not '" + namespace + "'");
         }
         var unused = BrokerAddress.parseList(bootstrap);
         Settings.within("request.timeout.millis", requestTimeout, Duration.ofMillis(1), Duration.ofHours(1));

@@ -5,8 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestCluster;
+import io.millrace.client.ClientConfig;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.NewTopic;
 import io.millrace.testing.FullStage;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -314,5 +319,42 @@ class ManagementApiTest {
             awaitJson("health/checks/" + check, "{'status':'ok'}");
         }
         api.expect(503, "GET health/checks/protocol-listener/mqtt", "");
+    }
+
+    @Test
+    void aVirtualHostIsDeletedWithItsQueuesUnlessItHasOtherData() throws Exception {
+        api.expect(201, "PUT vhosts/prod%2Feu", "");
+        cluster.awaitMetadata();
+        ConnectionFactory clients = new AmqpBroker(cluster.broker(2)).clients();
+        clients.setVirtualHost("prod/eu");
+        Connection connection = clients.newConnection();
+        Channel channel = connection.createChannel();
+        channel.queueDeclare("work", true, false, false, null);
+        channel.queueDeclare();
+        channel.basicPublish("", "work", null, new byte[1]);
+        ClientConfig config = ClientConfig.builder()
+                .bootstrap("127.0.0.1:" + cluster.broker(3).port("grpc"))
+                .namespace("prod/eu")
+                .build();
+        try (MillraceClient client = Millrace.connect(config)) {
+            client.admin().createTopic(NewTopic.of("ledger", 1));
+            cluster.awaitMetadata();
+            assertThat(api.expect(400, "DELETE vhosts/prod%2Feu", "")).contains("1 topic");
+            awaitJson("queues/prod%2Feu/work?columns=messages,vhost", "{'messages':1,'vhost':'prod/eu'}");
+            client.admin().deleteTopic("ledger");
+        }
+        cluster.awaitMetadata();
+
+        api.expect(204, "DELETE vhosts/prod%2Feu", "");
+
+        api.expect(404, "DELETE vhosts/prod%2Feu", "");
+        await().atMost(TIMEOUT).until(() -> !connection.isOpen());
+    }
+
+    @Test
+    void theDefaultVirtualHostIsNotDeleted() throws Exception {
+        api.expect(201, "PUT queues/%2F/survivor", "");
+        api.expect(400, "DELETE vhosts/%2F", "");
+        api.get("queues/%2F/survivor");
     }
 }

@@ -51,6 +51,7 @@ class ManagementRightsTest {
                     "PUT queues/%2F/new",
                     "PUT exchanges/%2F/new",
                     "PUT vhosts/new",
+                    "DELETE vhosts/%2F",
                     "DELETE queues/%2F/inbox",
                     "DELETE queues/%2F/inbox/contents",
                     "DELETE exchanges/%2F/hidden",

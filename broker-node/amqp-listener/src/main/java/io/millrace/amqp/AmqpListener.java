@@ -7,6 +7,7 @@ import io.millrace.amqp.server.AmqpServer;
 import io.millrace.amqp.server.Services;
 import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.topology.ExchangesByVhost;
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEndContext;
@@ -21,6 +22,7 @@ import io.netty.channel.nio.NioIoHandler;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToIntFunction;
 
 /**
  * The listener for RabbitMQ's clients. Every broker has one, because a broker without an AMQP port still leads queues
@@ -87,9 +89,9 @@ public final class AmqpListener implements AutoCloseable {
      *
      * @throws FaultException PORT_IN_USE; the caller must still stop the listener
      */
-    public List<OpenPort> open() {
+    public List<OpenPort> open(ToIntFunction<Caller> groupCount) {
         queues.deleteAbandoned();
-        ports.open(server);
+        ports.open(server, groupCount);
         PeriodicTasks tasks = context.tasks();
         tasks.every("amqp-queue-rates", QueueMeter.INTERVAL, meter::sample);
         tasks.every("amqp-senders", TIDY_PAUSE, publisher::tidy);

@@ -2,6 +2,7 @@ package io.millrace.amqp;
 
 import io.millrace.amqp.http.ManagementApi;
 import io.millrace.amqp.server.AmqpServer;
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ProtocolPort;
 import io.millrace.broker.config.Setting;
@@ -20,6 +21,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +46,7 @@ final class AmqpPorts implements AutoCloseable {
     }
 
     /** Fails with PORT_IN_USE if a port that a setting names cannot be opened. */
-    void open(AmqpServer server) {
+    void open(AmqpServer server, ToIntFunction<Caller> groupCount) {
         listen("amqp", "AMQP", Settings.AMQP_PORT, config.amqp().port(), server::listen);
         // The usual management port belongs to the broker that has the AMQP port.
         if (!ports.isEmpty() || config.amqp().managementPort().isRequired()) {
@@ -53,7 +55,7 @@ final class AmqpPorts implements AutoCloseable {
                     "management API",
                     Settings.AMQP_MANAGEMENT_PORT,
                     config.amqp().managementPort(),
-                    this::startManagement);
+                    (host, port) -> startManagement(host, port, groupCount));
         }
     }
 
@@ -98,7 +100,7 @@ final class AmqpPorts implements AutoCloseable {
         }
     }
 
-    private int startManagement(String host, int port) {
+    private int startManagement(String host, int port, ToIntFunction<Caller> groupCount) {
         try {
             HttpServer started = HttpServer.start(
                     new InetSocketAddress(host, port),
@@ -106,7 +108,7 @@ final class AmqpPorts implements AutoCloseable {
                     context.pendingLogins(),
                     context.tls(),
                     REQUEST_TIMEOUT,
-                    new ManagementApi(config, core, messaging, context, InstantSource.system(), ports));
+                    new ManagementApi(config, core, messaging, context, InstantSource.system(), ports, groupCount));
             management = started;
             return started.port();
         } catch (IOException e) {

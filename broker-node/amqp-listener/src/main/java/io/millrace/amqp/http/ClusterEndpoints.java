@@ -10,7 +10,6 @@ import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.manage.DefinitionFormat;
 import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.metadata.image.BrokerEntry;
-import io.millrace.broker.name.Namespace;
 import io.millrace.broker.ops.BuildVersion;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.management.ClientConnection;
@@ -61,11 +60,6 @@ record ClusterEndpoints(int self, Core core, Messaging messaging, ClusterHealth 
                 request -> request.view()
                         .list(request.callers().stream().map(this::vhost).toList(), vhost -> vhost));
         routes.get("vhosts/:vhost", request -> request.view().one(vhost(request.caller())));
-        routes.add(
-                "PUT",
-                "vhosts/:name",
-                request -> ApiResponse.declared(
-                        core.namespaces().createIfMissing(request.caller(), Namespace.ofVhost(request.name()))));
     }
 
     private String clusterName() {

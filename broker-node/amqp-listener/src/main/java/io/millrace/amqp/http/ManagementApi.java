@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.ToIntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,7 +54,8 @@ public final class ManagementApi implements Consumer<HttpCall> {
             Messaging messaging,
             FrontEndContext context,
             InstantSource clock,
-            List<OpenPort> ports) {
+            List<OpenPort> ports,
+            ToIntFunction<Caller> groupCount) {
         Management management = core.management();
         int self = config.cluster().brokerId();
         this.logins = new ApiLogins(core.clientLogins(), config.listen().consoleHosts());
@@ -67,6 +69,7 @@ public final class ManagementApi implements Consumer<HttpCall> {
         new BindingEndpoints(messaging).addTo(routes);
         new DefinitionEndpoints(management.definitions(messaging)).addTo(routes);
         new ClusterEndpoints(self, core, messaging, context.health(), ports).addTo(routes);
+        new VhostEndpoints(core, groupCount, context.nanos()).addTo(routes);
         new HealthEndpoints(self, core, context, clock, ports).addTo(routes);
     }
 

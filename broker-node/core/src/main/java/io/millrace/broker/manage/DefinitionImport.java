@@ -217,7 +217,8 @@ final class DefinitionImport {
     private static String reason(String section) {
         return switch (section) {
             case "users" -> "Users are not imported. Create them with 'millrace user'.";
-            case "permissions", "topic_permissions" -> "Permissions are not imported. Grant them with 'millrace acl'.";
+            case "permissions", "topic_permissions" ->
+                "Permissions are not imported. Grant them with 'millrace allow'.";
             default -> "Millrace has no equivalent.";
         };
     }

@@ -11,6 +11,7 @@ import io.grpc.netty.InternalNettyServerBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.config.ThisJvm;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.login.Logins;
@@ -61,6 +62,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,15 +93,28 @@ public final class GrpcServer {
     private final HealthStatusManager health;
     private final Core core;
     private final Transport transport;
+    private final ToIntFunction<Caller> groupCount;
 
     private GrpcServer(
-            Server server, Gate gate, Callers callers, HealthStatusManager health, Core core, Transport transport) {
+            Server server,
+            Gate gate,
+            Callers callers,
+            HealthStatusManager health,
+            Core core,
+            Transport transport,
+            ToIntFunction<Caller> groupCount) {
         this.server = server;
         this.gate = gate;
         this.callers = callers;
         this.health = health;
         this.core = core;
         this.transport = transport;
+        this.groupCount = groupCount;
+    }
+
+    /** Returns what counts the groups of a caller's namespace at all brokers, and throws if it has an open transaction. */
+    public ToIntFunction<Caller> groupCount() {
+        return groupCount;
     }
 
     /** Starts the server, which listens once this returns. @throws FaultException PORT_IN_USE */
@@ -125,6 +140,10 @@ public final class GrpcServer {
         PositionService positions = new PositionService(core, settings, errors, deadlines);
         GroupService groups = new GroupService(core, settings, errors, deadlines, gate);
         TransactionListing transactions = new TransactionListing(core.partitions(), settings.forwarding(), deadlines);
+        ToIntFunction<Caller> groupCount = caller -> {
+            transactions.requireNone(caller);
+            return groups.count(caller);
+        };
         NettyServerBuilder builder = transport.serverBuilder();
         // with gRPC's own threads, as for the clients in this broker
         InternalNettyServerBuilder.useNioTransport(builder);
@@ -157,7 +176,7 @@ public final class GrpcServer {
                 .addService(positions)
                 .addService(groups)
                 .addService(new TransactionService(core, settings, transactions, errors, deadlines))
-                .addService(new NamespaceService(core.namespaces(), groups::count, transactions::requireNone, errors))
+                .addService(new NamespaceService(core.namespaces(), groupCount, errors))
                 .addService(new QueueService(core, settings, errors, deadlines, gate))
                 .addService(new ExchangeService(core.management(), settings.messaging(), errors))
                 .addService(new ConnectionService(core.management(), errors))
@@ -180,7 +199,7 @@ public final class GrpcServer {
                     e);
         }
         settings.tasks().every("grpc-credentials", Duration.ofMillis(Logins.CHECK_MILLIS), callers::endInvalid);
-        return new GrpcServer(server, gate, callers, health, core, transport);
+        return new GrpcServer(server, gate, callers, health, core, transport, groupCount);
     }
 
     private static LimitedServerChannel serverChannel(GrpcSettings settings) {

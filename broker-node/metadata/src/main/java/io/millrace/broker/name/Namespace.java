@@ -11,7 +11,8 @@ public record Namespace(String name) implements Comparable<Namespace> {
     public static final Namespace DEFAULT = new Namespace("default");
 
     private static final int MAX_LENGTH = 63;
-    private static final Pattern LEGAL = Pattern.compile("(?!__|\\.\\.?$)[a-zA-Z0-9._-]{1," + MAX_LENGTH + "}");
+    private static final Pattern LEGAL =
+            Pattern.compile("(?!__|[/:@]|\\.\\.?$)[a-zA-Z0-9._/:@-]{1," + MAX_LENGTH + "}");
 
     /** Returns the namespace of a stored field, which is empty for the default one. */
     public static Namespace ofStored(String field) {
@@ -37,6 +38,11 @@ public record Namespace(String name) implements Comparable<Namespace> {
         return equals(DEFAULT);
     }
 
+    /** Whether the name has one of the characters that need formats 4. */
+    public boolean hasSeparator() {
+        return name.chars().anyMatch(character -> "/:@".indexOf(character) >= 0);
+    }
+
     /** Returns why no namespace can have this name; null: one can. */
     public @Nullable Fault nameFault() {
         return LEGAL.matcher(name).matches()
@@ -45,7 +51,7 @@ public record Namespace(String name) implements Comparable<Namespace> {
                         ErrorCode.INVALID_REQUEST,
                         "namespace",
                         "A namespace name must have 1 to " + MAX_LENGTH
-                                + " characters from a-z A-Z 0-9 . _ - and must not be '.' or '..' or start with '__'.");
+                                + " characters from a-z A-Z 0-9 . _ - / : @ and must not be '.' or '..' or start with '__', '/', ':' or '@'.");
     }
 
     /**

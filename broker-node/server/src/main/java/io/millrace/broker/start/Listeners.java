@@ -86,7 +86,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
         ports.add(new OpenPort("grpc", listen.host(), grpc.port()));
         ports.add(new OpenPort("http", listen.host(), host.ops().port()));
         host.parts().onStop("AMQP connections", () -> amqp.stop(config.stopGrace()));
-        ports.addAll(amqp.open());
+        ports.addAll(amqp.open(grpc.groupCount()));
         List<BrokerEntry.Listener> advertised = List.of();
         if (wantsKafka(host, config, isEmbedded)) {
             KafkaListener kafka = host.parts().add("Kafka listener", new KafkaListener(config, core, context));

@@ -14,25 +14,20 @@ import io.millrace.v1.DeleteNamespaceResponse;
 import io.millrace.v1.ListNamespacesRequest;
 import io.millrace.v1.ListNamespacesResponse;
 import io.millrace.v1.NamespaceServiceGrpc;
-import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 
 /** The gRPC service for namespaces. It only translates between messages and the core. */
 public final class NamespaceService extends NamespaceServiceGrpc.NamespaceServiceImplBase {
     private final NamespaceAdmin namespaces;
     private final ToIntFunction<Caller> groups;
-    private final Consumer<Caller> transactions;
     private final Errors errors;
 
     /**
-     * @param groups counts the groups of a caller's namespace, at all brokers
-     * @param transactions throws if that namespace has an active transaction
+     * @param groups counts the groups of a caller's namespace, at all brokers, and throws if it has an active transaction
      */
-    public NamespaceService(
-            NamespaceAdmin namespaces, ToIntFunction<Caller> groups, Consumer<Caller> transactions, Errors errors) {
+    public NamespaceService(NamespaceAdmin namespaces, ToIntFunction<Caller> groups, Errors errors) {
         this.namespaces = namespaces;
         this.groups = groups;
-        this.transactions = transactions;
         this.errors = errors;
     }
 
@@ -63,10 +58,7 @@ public final class NamespaceService extends NamespaceServiceGrpc.NamespaceServic
     @Override
     public void deleteNamespace(DeleteNamespaceRequest request, StreamObserver<DeleteNamespaceResponse> responses) {
         Unary.answer(responses, errors, () -> {
-            namespaces.delete(Callers.current(), new Namespace(request.getName()), inside -> {
-                transactions.accept(inside);
-                return groups.applyAsInt(inside);
-            });
+            namespaces.delete(Callers.current(), new Namespace(request.getName()), groups);
             return DeleteNamespaceResponse.getDefaultInstance();
         });
     }

@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import java.util.function.Predicate;
 
 /** Creates and removes the namespaces of a {@link ClusterImage}. Pure; the limit is part of the storage format. */
 public final class NamespaceChanges {
@@ -28,6 +29,12 @@ public final class NamespaceChanges {
                     namespace,
                     "Namespaces require the cluster to use formats " + Formats.SECOND + ".");
         }
+        if (namespace.hasSeparator() && image.formats() < Formats.FOURTH) {
+            return refused(
+                    ErrorCode.INVALID_REQUEST,
+                    namespace,
+                    "A namespace name can contain '/', ':' or '@' once the upgrade is finalized. Run: millrace cluster finalize");
+        }
         if (image.namespaces().all().size() >= MAX_NAMESPACES) {
             return refused(
                     ErrorCode.INVALID_REQUEST,
@@ -40,6 +47,11 @@ public final class NamespaceChanges {
 
     /** Removes a namespace with its exchanges, rules and quotas. Topics that are being deleted do not prevent it. Idempotent. */
     public static Outcome remove(ClusterImage image, Namespace namespace) {
+        return remove(image, namespace, topic -> false);
+    }
+
+    /** Returns the outcome that a removal would have after the deletion of some topics. */
+    public static Outcome remove(ClusterImage image, Namespace namespace, Predicate<Topic> isDeleted) {
         if (namespace.isDefault()) {
             return refused(ErrorCode.INVALID_REQUEST, namespace, "The default namespace cannot be deleted.");
         }
@@ -47,7 +59,7 @@ public final class NamespaceChanges {
             return new Outcome.Unchanged();
         }
         long topics = image.topicsByName(namespace).stream()
-                .filter(topic -> topic.state() != Topic.State.DELETING)
+                .filter(topic -> topic.state() != Topic.State.DELETING && !isDeleted.test(topic))
                 .count();
         if (topics > 0) {
             return refused(

@@ -3,6 +3,8 @@ package io.millrace.broker.metadata.topic;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.NamespaceChanges;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -11,6 +13,8 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -72,7 +76,14 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
             return false;
         }
         var unused = caller.administer(Operation.CREATE, Resource.namespace(namespace.checked()), false);
+        throwIfRefused(NamespaceChanges.put(metadata.image(), namespace));
         return true;
+    }
+
+    private static void throwIfRefused(ClusterImage.Outcome outcome) {
+        if (outcome instanceof ClusterImage.Outcome.Refused refused) {
+            throw refused.fault().asException();
+        }
     }
 
     private void put(Namespace namespace) {
@@ -117,11 +128,33 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
      * @param groups counts the groups of a caller's namespace, at all brokers
      */
     public void delete(Caller caller, Namespace namespace, ToIntFunction<Caller> groups) {
-        caller.administer(Operation.DELETE, Resource.namespace(namespace.checked()), false)
-                .run(() -> remove(caller, namespace, groups));
+        delete(caller, namespace, groups, topic -> false, topics -> {});
     }
 
-    private void remove(Caller caller, Namespace namespace, ToIntFunction<Caller> groups) {
+    /** Does the same, and first deletes some of its topics, unless something else prevents the deletion. */
+    public void delete(
+            Caller caller,
+            Namespace namespace,
+            ToIntFunction<Caller> groups,
+            Predicate<Topic> isIncluded,
+            Consumer<List<Topic>> deleteTopics) {
+        caller.administer(Operation.DELETE, Resource.namespace(namespace.checked()), false)
+                .run(() -> {
+                    requireNoGroups(caller, namespace, groups);
+                    ClusterImage image = metadata.image();
+                    List<Topic> included = image.topicsByName(namespace).stream()
+                            .filter(isIncluded)
+                            .toList();
+                    if (!included.isEmpty()) {
+                        throwIfRefused(NamespaceChanges.remove(image, namespace, isIncluded));
+                        deleteTopics.accept(included);
+                    }
+                    metadata.namespaces().remove(namespace);
+                    LOG.info("Deleted namespace {}", namespace);
+                });
+    }
+
+    private void requireNoGroups(Caller caller, Namespace namespace, ToIntFunction<Caller> groups) {
         Caller inside = enter(caller, namespace);
         int count = namespace.isDefault() ? 0 : groups.applyAsInt(inside); // the metadata refuses the default one
         if (count > 0) {
@@ -130,7 +163,5 @@ public record NamespaceAdmin(MetadataShard metadata, Partitions partitions) {
                     namespace.resource(),
                     "The namespace has " + count + " group(s). Delete them first.");
         }
-        metadata.namespaces().remove(namespace);
-        LOG.info("Deleted namespace {}", namespace);
     }
 }

@@ -92,7 +92,7 @@ final class NamespaceChangesTest {
 
     @Test
     void refusesBadNamesAndOldFormats() {
-        for (String name : List.of("", ".", "..", "__own", "a/b", "a\0b", "\u00e4", "a\n", "a".repeat(64))) {
+        for (String name : List.of("", ".", "..", "__own", "/a", "a b", "a\0b", "\u00e4", "a\n", "a".repeat(64))) {
             assertThat(refusal(NamespaceChanges.put(empty(), new Namespace(name))))
                     .as(name)
                     .isEqualTo(ErrorCode.INVALID_REQUEST);
@@ -142,5 +142,15 @@ final class NamespaceChangesTest {
         }
         assertThat(lines).isEqualTo(Files.readAllLines(GOLDEN));
         assertThat(MetadataRows.read(written)).isEqualTo(full());
+    }
+
+    @Test
+    void separatorsInANameNeedTheFourthFormats() {
+        for (String name : List.of("prod/eu", "prod:eu", "prod@eu")) {
+            assertThat(refusal(NamespaceChanges.put(changed(empty().raiseFormats(Formats.THIRD)), new Namespace(name))))
+                    .isEqualTo(ErrorCode.INVALID_REQUEST);
+            assertThat(NamespaceChanges.put(changed(empty().raiseFormats(Formats.FOURTH)), new Namespace(name)))
+                    .isInstanceOf(ClusterImage.Outcome.Changed.class);
+        }
     }
 }

@@ -25,7 +25,7 @@ const PROTOCOLS = [
     'AMQP',
     (at, secured) =>
       `${secured ? `amqps://${encodeURIComponent(session.user)}:PASSWORD@` : 'amqp://'}${at}` +
-      (session.namespace === 'default' ? '' : `/${session.namespace}`),
+      (session.namespace === 'default' ? '' : `/${encodeURIComponent(session.namespace)}`),
   ],
 ];
 
