@@ -26,6 +26,7 @@ import io.millrace.cli.exchange.ExchangeCommand;
 import io.millrace.cli.group.GroupCommand;
 import io.millrace.cli.mirror.MirrorCommand;
 import io.millrace.cli.namespace.NamespaceCommand;
+import io.millrace.cli.policy.PolicyCommand;
 import io.millrace.cli.queue.QueueCommand;
 import io.millrace.cli.quota.QuotaCommand;
 import io.millrace.cli.record.ConsumeCommand;
@@ -61,6 +62,7 @@ import picocli.CommandLine.Spec;
             TransactionCommand.class,
             WorkCommand.class,
             ExchangeCommand.class,
+            PolicyCommand.class,
             ConnectionCommand.class,
             DefinitionsCommand.class,
             NamespaceCommand.class,

@@ -260,6 +260,11 @@ public final class MillraceClient implements AutoCloseable {
         return new AmqpQueues(calls);
     }
 
+    /** Returns the admin API for the policies of AMQP queues and exchanges. */
+    public Policies policies() {
+        return new Policies(calls);
+    }
+
     /** Returns the admin API for definitions files. */
     public Definitions definitions() {
         return new Definitions(calls);

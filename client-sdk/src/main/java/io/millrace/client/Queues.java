@@ -6,6 +6,7 @@ import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.management.ChangeImpact;
 import io.millrace.v1.AlterQueueRequest;
 import io.millrace.v1.BrowseQueueRequest;
 import io.millrace.v1.BrowseQueueResponse;
@@ -18,6 +19,7 @@ import io.millrace.v1.ExplainQueueRequest;
 import io.millrace.v1.ExplainQueueResponse;
 import io.millrace.v1.ListQueuesRequest;
 import io.millrace.v1.ParkKeyRequest;
+import io.millrace.v1.PlanChangeRequest;
 import io.millrace.v1.PostponeMessageRequest;
 import io.millrace.v1.PurgeQueueRequest;
 import io.millrace.v1.QueuePartition;
@@ -185,6 +187,14 @@ public final class Queues {
                 wire.getLeased(),
                 wire.getDueInMillis(),
                 wire.getMessage());
+    }
+
+    /** Returns what {@link #alter} would do to the waiting messages, and changes nothing. */
+    public ChangeImpact planAlter(String queue, QueueSettings settings) {
+        return new Policies(brokers)
+                .plan(PlanChangeRequest.newBuilder()
+                        .setAlterQueue(
+                                AlterQueueRequest.newBuilder().setQueue(queue).setSettings(settings(settings))));
     }
 
     /** Changes a queue's configuration. The lease duration cannot be changed. */

@@ -62,6 +62,15 @@ final class ConsoleIT {
 
     @Test
     @Nightly
+    void managesPolicies() throws Exception {
+        try (Network network = Network.of(1);
+                ForkedBroker broker = start(network, "broker")) {
+            new ConsoleScript("policies.js", url(broker)).in(network).run();
+        }
+    }
+
+    @Test
+    @Nightly
     void restoresADeletedTopic() throws Exception {
         Path store = Files.createDirectory(directory.resolve("store"));
         try (Network network = Network.of(1);

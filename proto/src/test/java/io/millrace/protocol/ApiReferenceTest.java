@@ -26,6 +26,7 @@ final class ApiReferenceTest {
             "balance",
             "namespace",
             "quota",
+            "policy",
             "backup",
             "mirror",
             "access",

@@ -83,6 +83,7 @@ class DescriptorTest {
                         LayoutCommand.getDescriptor(),
                         MeasuredLoad.getDescriptor(),
                         ShardBalance.getDescriptor(),
+                        io.millrace.v1.Policy.getDescriptor(),
                         BackupRow.getDescriptor(),
                         BackupStatus.getDescriptor(),
                         QuotaRow.getDescriptor(),

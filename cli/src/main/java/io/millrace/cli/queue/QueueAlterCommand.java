@@ -2,15 +2,20 @@ package io.millrace.cli.queue;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.millrace.cli.command.ImpactOptions;
 import io.millrace.cli.command.Quantities;
+import io.millrace.client.MillraceException;
 import io.millrace.client.QueueLimits;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.Queues;
+import io.millrace.error.ErrorCode;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -77,6 +82,9 @@ final class QueueAlterCommand extends QueueChange {
             description = "Whether messages with the same key may be processed concurrently.")
     private @Nullable Boolean isUnordered;
 
+    @Mixin
+    private ImpactOptions options = new ImpactOptions();
+
     @Override
     protected void check() {
         rejectIf(
@@ -96,7 +104,7 @@ final class QueueAlterCommand extends QueueChange {
     }
 
     @Override
-    protected String change(Queues queues) {
+    protected String change(Queues queues) throws IOException {
         QueueSettings before = queues.describe(name).queue().settings();
         Duration first = requireNonNullElse(retryDelay, before.retryDelay());
         Duration longest = first.compareTo(before.maxRetryDelay()) > 0 ? first : before.maxRetryDelay();
@@ -110,6 +118,17 @@ final class QueueAlterCommand extends QueueChange {
                         requireNonNullElse(maxMessages, before.limits().maxMessages()),
                         requireNonNullElse(maxBytes, before.limits().maxBytes()),
                         requireNonNullElse(discards, before.limits().discard())));
+        try {
+            options.review(terminal, queues.planAlter(name, after), name);
+        } catch (MillraceException e) {
+            // A broker of an earlier release cannot plan the change, but it can make it.
+            if (e.code() != ErrorCode.UNSUPPORTED_VERSION || options.isDryRun()) {
+                throw e;
+            }
+        }
+        if (options.isDryRun()) {
+            return after.equals(before) ? " would be unchanged" : " would be changed";
+        }
         return queues.alter(name, after).settings().equals(before) ? " is unchanged" : " is changed";
     }
 }

@@ -4,15 +4,22 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Legible;
+import io.millrace.cli.output.RecordJson;
 import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
 import io.millrace.client.QueueDescription;
+import io.millrace.error.ErrorCode;
+import io.millrace.management.EffectivePolicy;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 @Command(
         name = "describe",
         header = "Show a queue's pending, dead and acknowledged message counts.",
+        description = "For an AMQP queue, also shows the limits in force and the argument or policy that sets each.",
         footer = {"", "Examples:", "  millrace queue describe emails", "  millrace queue describe emails -o json"})
 final class QueueDescribeCommand extends ListingCommand {
     @Parameters(paramLabel = "QUEUE", description = "Queue name.")
@@ -21,8 +28,11 @@ final class QueueDescribeCommand extends ListingCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
         QueueDescription queue = client.queues().describe(name);
+        EffectivePolicy effective = effectivePolicy(client);
         if (isForScripts()) {
-            printValue(queue);
+            Map<String, @Nullable Object> fields = RecordJson.fields(queue);
+            fields.put("effectivePolicy", effective);
+            printValue(fields);
             return ExitCode.OK;
         }
         print("queue  " + queue.queue().name());
@@ -47,6 +57,14 @@ final class QueueDescribeCommand extends ListingCommand {
                     one.problem().isEmpty() ? one.waitReason() : one.problem());
         }
         print(table);
+        if (!effective.values().isEmpty()) {
+            print("");
+            Table rules = new Table("RULE", "VALUE", "SOURCE");
+            effective
+                    .values()
+                    .forEach(one -> rules.row(one.key(), text(one.value()), effective.describe(one.source())));
+            print(rules);
+        }
         if (!queue.parked().isEmpty()) {
             print("");
             Table parked = new Table("PARKED KEY", "SINCE", "REASON");
@@ -56,5 +74,24 @@ final class QueueDescribeCommand extends ListingCommand {
         print("");
         print("pending " + Figures.count(pending, "message") + ", dead " + Figures.count(dead, "message"));
         return ExitCode.OK;
+    }
+
+    private static String text(Object value) {
+        if (value instanceof Long number && number < 0) {
+            return "unlimited";
+        }
+        return value.equals("") ? "''" : value.toString();
+    }
+
+    /** A broker of an earlier release has no policies. */
+    private EffectivePolicy effectivePolicy(MillraceClient client) {
+        try {
+            return client.policies().ofQueue(name);
+        } catch (MillraceException e) {
+            if (e.code() != ErrorCode.UNSUPPORTED_VERSION) {
+                throw e;
+            }
+            return EffectivePolicy.NONE;
+        }
     }
 }

@@ -12,10 +12,12 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -31,6 +33,10 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.controller.Controller;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.Timer;
@@ -498,6 +504,23 @@ class ArchitectureTest {
             .haveRawType(MetadataShard.class);
 
     // ---- habits
+
+    /** String constants are not part of the imported classes, so this rule reads the class files. */
+    @ArchTest
+    static void oneClassKnowsTheStoredKeysOfAmqpQueues(JavaClasses all) throws IOException {
+        Pattern key = Pattern.compile("amqp\\.(argument\\.|durable|exclusive|auto-delete|policy|operator-policy)");
+        List<String> knowing = new ArrayList<>();
+        for (JavaClass type : all) {
+            try (InputStream file =
+                    type.getSource().orElseThrow().getUri().toURL().openStream()) {
+                if (key.matcher(new String(file.readAllBytes(), StandardCharsets.ISO_8859_1))
+                        .find()) {
+                    knowing.add(type.getSimpleName());
+                }
+            }
+        }
+        assertThat(knowing).containsExactly("QueueConfig");
+    }
 
     @ArchTest
     static final ArchRule noPackageCycles =

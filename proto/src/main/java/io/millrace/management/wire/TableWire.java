@@ -21,7 +21,7 @@ final class TableWire {
                 .toList();
     }
 
-    private static TableField field(String name, @Nullable Object value) {
+    static TableField field(String name, @Nullable Object value) {
         TableField.Builder field = TableField.newBuilder().setName(name);
         if (value instanceof String text) {
             field.setText(text);

@@ -17,17 +17,10 @@ record DefinitionEndpoints(Definitions definitions) {
         routes.list("definitions", request -> ApiResponse.ok(definitions.document(request.caller(), scope(request))));
         routes.add("POST", "definitions", this::apply);
         routes.add("POST", "definitions/:vhost", this::apply);
-        for (String absent : List.of("policies", "operator-policies", "parameters", "vhost-limits")) {
+        for (String absent : List.of("parameters", "vhost-limits")) {
             routes.list(absent, request -> ApiResponse.ok(List.of()));
         }
         routes.get("global-parameters", request -> ApiResponse.ok(List.of()));
-        routes.get("policies/:vhost/:name", request -> ApiResponse.error(404, "Millrace does not store policies."));
-        routes.add(
-                "PUT",
-                "policies/:vhost/:name",
-                request -> ApiResponse.error(
-                        400,
-                        "Millrace does not store policies. Use queue arguments, or import a definitions file with the policy and its queues."));
     }
 
     private static DefinitionsScope scope(ApiRequest request) {

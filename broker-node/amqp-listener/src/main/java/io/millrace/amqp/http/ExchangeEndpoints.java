@@ -3,6 +3,8 @@ package io.millrace.amqp.http;
 import io.millrace.broker.manage.DefinitionFormat;
 import io.millrace.broker.manage.JsonFields;
 import io.millrace.broker.manage.Messaging;
+import io.millrace.broker.manage.Policies;
+import io.millrace.broker.name.Namespace;
 import io.millrace.common.Faults;
 import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.ExchangeMessage;
@@ -13,14 +15,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Exchanges, and publishing. */
-record ExchangeEndpoints(Messaging messaging) {
+record ExchangeEndpoints(Messaging messaging, Policies policies) {
     void addTo(ApiRoutes routes) {
         routes.list(
                 "exchanges",
                 request -> request.view()
-                        .list(
-                                request.collect(messaging::exchanges),
-                                each -> DefinitionFormat.of(each.namespace(), each.item())));
+                        .list(request.collect(messaging::exchanges), each -> json(each.namespace(), each.item())));
         routes.get("exchanges/:vhost/:name", this::describe);
         routes.add("PUT", "exchanges/:vhost/:name", this::declare);
         routes.add("DELETE", "exchanges/:vhost/:name", this::delete);
@@ -29,7 +29,7 @@ record ExchangeEndpoints(Messaging messaging) {
 
     private ApiResponse describe(ApiRequest request) {
         ExchangeDefinition exchange = messaging.exchange(request.caller(), request.exchange("name"));
-        return request.view().one(DefinitionFormat.of(request.caller().namespace(), exchange));
+        return request.view().one(json(request.caller().namespace(), exchange));
     }
 
     private ApiResponse declare(ApiRequest request) {
@@ -70,5 +70,14 @@ record ExchangeEndpoints(Messaging messaging) {
         } catch (IllegalArgumentException e) {
             throw Faults.invalid("", "'payload' is not valid Base64: " + e.getMessage());
         }
+    }
+
+    private Map<String, @Nullable Object> json(Namespace namespace, ExchangeDefinition exchange) {
+        Map<String, @Nullable Object> json = DefinitionFormat.of(namespace, exchange);
+        String policy = policies.effective(namespace, exchange).policy();
+        if (!policy.isEmpty()) {
+            json.put("policy", policy);
+        }
+        return json;
     }
 }

@@ -14,12 +14,14 @@ import io.millrace.broker.http.HttpCall;
 import io.millrace.broker.manage.JsonValues;
 import io.millrace.broker.manage.Management;
 import io.millrace.broker.manage.Messaging;
+import io.millrace.broker.manage.Policies;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.common.Faults;
 import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.management.MessageRequest;
+import io.millrace.management.PolicyDefinition;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -64,8 +66,12 @@ public final class ManagementApi implements Consumer<HttpCall> {
         this.executor = management.executor();
         ClientEndpoints clients = new ClientEndpoints(management.clients());
         clients.addTo(routes);
-        new QueueEndpoints(messaging, clients).addTo(routes);
-        new ExchangeEndpoints(messaging).addTo(routes);
+        Policies policies = new Policies(core.namespaces().policies(), messaging);
+        for (PolicyDefinition.Kind kind : PolicyDefinition.Kind.values()) {
+            new PolicyEndpoints(policies.admin(), kind).addTo(routes);
+        }
+        new QueueEndpoints(messaging, policies, clients).addTo(routes);
+        new ExchangeEndpoints(messaging, policies).addTo(routes);
         new BindingEndpoints(messaging).addTo(routes);
         new DefinitionEndpoints(management.definitions(messaging)).addTo(routes);
         new ClusterEndpoints(self, core, messaging, context.health(), ports).addTo(routes);

@@ -7,6 +7,8 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.manage.DefinitionFormat;
 import io.millrace.broker.manage.JsonFields;
 import io.millrace.broker.manage.Messaging;
+import io.millrace.broker.manage.Policies;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.management.ExchangeMessage;
 import io.millrace.management.MessageRequest;
@@ -21,7 +23,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Queues and their messages. */
-record QueueEndpoints(Messaging messaging, ClientEndpoints clients) {
+record QueueEndpoints(Messaging messaging, Policies policies, ClientEndpoints clients) {
     void addTo(ApiRoutes routes) {
         routes.list("queues", this::list);
         routes.get("queues/:vhost/:name", this::describe);
@@ -40,8 +42,7 @@ record QueueEndpoints(Messaging messaging, ClientEndpoints clients) {
         List<Scoped<QueueDefinition>> wanted =
                 request.view().filter(all, queue -> queue.item().name());
         if (request.query().flag("disable_stats", false) && !request.query().flag("enable_queue_totals", false)) {
-            return request.view()
-                    .page(wanted, all.size(), queue -> StatusFormat.queue(queue.namespace(), queue.item()));
+            return request.view().page(wanted, all.size(), queue -> json(queue.namespace(), queue.item()));
         }
         Map<QualifiedName, QueueStatistics> statistics = new HashMap<>();
         wanted.stream()
@@ -56,7 +57,7 @@ record QueueEndpoints(Messaging messaging, ClientEndpoints clients) {
                         wanted,
                         all.size(),
                         queue -> StatusFormat.withStatistics(
-                                StatusFormat.queue(queue.namespace(), queue.item()),
+                                json(queue.namespace(), queue.item()),
                                 statistics.get(
                                         queue.namespace().qualify(queue.item().name()))));
     }
@@ -65,8 +66,7 @@ record QueueEndpoints(Messaging messaging, ClientEndpoints clients) {
         Caller caller = request.caller();
         QueueStatistics statistics =
                 messaging.statistics(caller, List.of(request.name())).get(request.name());
-        Map<String, @Nullable Object> json =
-                StatusFormat.queue(caller.namespace(), messaging.queue(caller, request.name()));
+        Map<String, @Nullable Object> json = json(caller.namespace(), messaging.queue(caller, request.name()));
         if (statistics == null) { // an autoscaler would read missing counts as an empty queue
             return ApiResponse.error(503, "The queue's leader is unavailable, or runs an earlier release. Try again.");
         }
@@ -121,5 +121,9 @@ record QueueEndpoints(Messaging messaging, ClientEndpoints clients) {
                         ? new String(message.body(), StandardCharsets.UTF_8)
                         : Base64.getEncoder().encodeToString(message.body()));
         return json;
+    }
+
+    private Map<String, @Nullable Object> json(Namespace namespace, QueueDefinition queue) {
+        return StatusFormat.queue(namespace, queue, policies.effective(namespace, queue));
     }
 }

@@ -1,9 +1,11 @@
 package io.millrace.amqp.http;
 
+import com.google.common.base.Strings;
 import io.millrace.amqp.server.AmqpLogins;
 import io.millrace.broker.manage.DefinitionFormat;
 import io.millrace.broker.name.Namespace;
 import io.millrace.management.ClientConnection;
+import io.millrace.management.EffectivePolicy;
 import io.millrace.management.QueueDefinition;
 import io.millrace.management.QueueStatistics;
 import java.util.HashMap;
@@ -33,12 +35,19 @@ final class StatusFormat {
         return queue;
     }
 
-    static Map<String, @Nullable Object> queue(Namespace namespace, QueueDefinition queue) {
+    static Map<String, @Nullable Object> queue(Namespace namespace, QueueDefinition queue, EffectivePolicy effective) {
         Map<String, @Nullable Object> json = DefinitionFormat.of(namespace, queue);
         json.put("type", queue.type());
         json.put("exclusive", queue.kind() == QueueDefinition.Kind.EXCLUSIVE);
-        json.put("policy", null);
-        json.put("effective_policy_definition", Map.of()); // NServiceBus waits for this field
+        json.put("policy", Strings.emptyToNull(effective.policy()));
+        json.put("operator_policy", Strings.emptyToNull(effective.operatorPolicy()));
+        json.put("effective_policy_definition", effective.definition());
+        Map<String, Object> values = new HashMap<>();
+        effective
+                .values()
+                .forEach(value -> values.put(
+                        value.key(), Map.of("value", value.value(), "source", effective.describe(value.source()))));
+        json.put("effective_values", values);
         return json;
     }
 

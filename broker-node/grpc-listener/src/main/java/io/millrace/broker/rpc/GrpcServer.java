@@ -40,6 +40,7 @@ import io.millrace.broker.rpc.group.PositionService;
 import io.millrace.broker.rpc.manage.BrokerService;
 import io.millrace.broker.rpc.manage.ConnectionService;
 import io.millrace.broker.rpc.manage.ExchangeService;
+import io.millrace.broker.rpc.manage.PolicyService;
 import io.millrace.broker.rpc.produce.ProduceService;
 import io.millrace.broker.rpc.produce.TransactionListing;
 import io.millrace.broker.rpc.produce.TransactionService;
@@ -179,6 +180,7 @@ public final class GrpcServer {
                 .addService(new NamespaceService(core.namespaces(), groupCount, errors))
                 .addService(new QueueService(core, settings, errors, deadlines, gate))
                 .addService(new ExchangeService(core.management(), settings.messaging(), errors))
+                .addService(new PolicyService(core, settings.messaging(), errors))
                 .addService(new ConnectionService(core.management(), errors))
                 .addService(new BrokerService(core.management(), errors))
                 .addService(new AccessService(

@@ -29,7 +29,7 @@ import io.millrace.v1.SettleResult;
 import org.jspecify.annotations.Nullable;
 
 /** Converts queues and their messages between the core's types and {@code queue.proto}. */
-final class QueueWire {
+public final class QueueWire {
     private QueueWire() {}
 
     static QueueSummary summary(Named known) {
@@ -66,7 +66,7 @@ final class QueueWire {
     }
 
     /** @param known values of the settings that the message does not contain */
-    static QueueEntry.Settings settings(QueueSettings wire, QueueEntry.Settings known) {
+    public static QueueEntry.Settings settings(QueueSettings wire, QueueEntry.Settings known) {
         QueueSettings all = settings(known).toBuilder().mergeFrom(wire).build();
         return new QueueEntry.Settings(
                 all.getLeaseMillis(),

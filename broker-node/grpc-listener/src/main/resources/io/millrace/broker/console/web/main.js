@@ -20,6 +20,7 @@ import { groupsPage } from './pages/groups.js';
 import { loginPage } from './pages/login.js';
 import { mirrorPage, mirrorsPage } from './pages/mirrors.js';
 import { overviewPage } from './pages/overview.js';
+import { policiesPage } from './pages/policies.js';
 import { queuePage } from './pages/queue.js';
 import { queuesPage } from './pages/queues.js';
 import { quotasPage } from './pages/quotas.js';
@@ -54,6 +55,7 @@ const LIST_PAGES = new Map(
     brokers: brokersPage,
     backup: backupPage,
     mirrors: mirrorsPage,
+    policies: policiesPage,
     quotas: quotasPage,
     access: accessPage,
   }),

@@ -7,6 +7,7 @@ import io.millrace.broker.metadata.policy.PolicySet;
 import io.millrace.broker.metadata.policy.PolicyTarget;
 import io.millrace.broker.metadata.policy.QueueConfig;
 import io.millrace.broker.metadata.policy.StoredPolicy;
+import io.millrace.broker.metadata.quota.SharedLimit;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -63,12 +64,19 @@ public final class PolicyChanges {
     /**
      * Returns the topics that would change if a namespace had other policies, as they would then be.
      *
-     * @throws io.millrace.error.FaultException INVALID_REQUEST if the policies exceed a limit
+     * @throws io.millrace.error.FaultException INVALID_REQUEST or QUOTA_EXCEEDED if the policies exceed a limit
      */
     public static List<Topic> preview(ClusterImage image, Namespace namespace, PolicySet after) {
         Fault fault = excess(image, namespace, after);
         if (fault != null) {
             throw fault.asException();
+        }
+        long own = image.policies(namespace).bytes();
+        if (after.bytes() > own
+                && SharedLimit.appliesTo(
+                        namespace, image.quotas(), image.namespaces().all().size())) {
+            new SharedLimit("bytes of policies", MAX_CLUSTER_BYTES)
+                    .check(namespace, after.bytes(), totalBytes(image) - own);
         }
         PolicyMatcher matcher = PolicyMatcher.checking(PolicyMatcher.NAMESPACE_STEPS);
         if (lacking(after, image.policies(namespace)).stream()
@@ -95,16 +103,19 @@ public final class PolicyChanges {
             }
         }
         long growth = after.bytes() - image.policies(namespace).bytes();
-        long total = image.namespaces().policies().values().stream()
-                .mapToLong(PolicySet::bytes)
-                .sum();
-        return growth > 0 && total + growth > MAX_CLUSTER_BYTES
+        return growth > 0 && totalBytes(image) + growth > MAX_CLUSTER_BYTES
                 ? Fault.of(
                         ErrorCode.INVALID_REQUEST,
                         namespace.resource(),
                         "The policies of a cluster can have at most " + MAX_CLUSTER_BYTES
                                 + " bytes in total. Delete unused policies.")
                 : null;
+    }
+
+    private static long totalBytes(ClusterImage image) {
+        return image.namespaces().policies().values().stream()
+                .mapToLong(PolicySet::bytes)
+                .sum();
     }
 
     /** Only a queue that loses its policy, or that a new one matches, is compared with all policies. */
@@ -142,7 +153,8 @@ public final class PolicyChanges {
     private static Topic applied(Topic topic, PolicySet policies, PolicyMatcher matcher) {
         QueueEntry queue = QueuePolicy.declaredQueue(topic);
         QueueConfig config = topic.queueConfig();
-        for (Kind kind : Kind.values()) {
+        // The operator policy comes first, so that expensive patterns of users cannot use up its steps.
+        for (Kind kind : List.of(Kind.OPERATOR, Kind.POLICY)) {
             StoredPolicy chosen = queue != null && config.takesPolicies()
                     ? policies.choose(kind, config.type(), queue.name(), matcher)
                             .orElse(null)

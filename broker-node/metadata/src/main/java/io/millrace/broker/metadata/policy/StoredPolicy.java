@@ -155,12 +155,13 @@ public final class StoredPolicy {
         List<String> warnings = new ArrayList<>();
         List<String> ignored = PolicyKey.ignored(definition.definition());
         if (!ignored.isEmpty()) {
-            warnings.add("These keys have no effect in Millrace: " + String.join(", ", ignored) + ".");
+            warnings.add(
+                    "These keys of '" + name() + "' have no effect in Millrace: " + String.join(", ", ignored) + ".");
         }
         for (PolicyTarget target : PolicyTarget.values()) {
             if (target.isSelectedBy(definition) && !appliesTo(target)) {
-                warnings.add("The policy does not apply to " + target.plural() + ", because they do not support "
-                        + String.join(", ", target.foreignKeys(definition)) + ".");
+                warnings.add("The policy '" + name() + "' does not apply to " + target.plural()
+                        + ", because they do not support " + String.join(", ", target.foreignKeys(definition)) + ".");
             }
         }
         return warnings;

@@ -177,7 +177,7 @@ public record PolicyAdmin(MetadataShard metadata) {
                 policy.kind() == Kind.POLICY);
         checkRights(caller, policy);
         stored(caller).get(policy.kind(), policy.name()).ifPresent(replaced -> checkRights(caller, replaced));
-        return change.with("namespace=" + caller.namespace() + " " + policy);
+        return change.with(policy.toString());
     }
 
     /** Any policy can remove messages, if only by displacing another one. So it needs READ, as a purge does. */

@@ -119,7 +119,7 @@ export const deleteNamespace = ({ name, topics }) => ({
   plan() {
     if (topics) throw new Error(`The namespace has ${plural(topics, 'topic')}. Delete its topics, queues, groups and users first.`);
     return {
-      effect: 'Deletes the namespace with its exchanges, rules and quotas.',
+      effect: 'Deletes the namespace with its exchanges, policies, rules and quotas.',
       command: command('namespace delete', [name], { namespace: false }),
       run: () => call('Namespace.DeleteNamespace', { name }).then(() => `Deleted namespace ${name}.`),
     };

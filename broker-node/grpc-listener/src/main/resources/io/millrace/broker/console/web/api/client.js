@@ -10,7 +10,7 @@ export const NAMESPACE = new URLSearchParams(location.search).get('namespace');
 export const LOGIN_NEEDED = 'login-needed';
 
 /** Methods that change nothing, and can be repeated. */
-const READS = /\.(Browse|Describe|Explain|Export|List|Read|Search|Subscribe|Test|Verify|Who)/;
+const READS = /\.(Browse|Describe|Explain|Export|List|Plan|Read|Search|Subscribe|Test|Verify|Who)/;
 /** These work even if the namespace is gone, so that the user can choose another one. */
 const WITHOUT_NAMESPACE = /^Namespace\.|^Access\.(Login|Logout|WhoAmI)$/;
 const RETRY_MILLIS = 300;

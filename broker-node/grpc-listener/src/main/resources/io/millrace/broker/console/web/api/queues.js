@@ -1,6 +1,7 @@
 // Reads queues, and resolves their dead messages.
-import { call, required } from './client.js';
+import { call, ifAllowed, required } from './client.js';
 import { callAll } from './cluster.js';
+import { effectivePolicy } from './policies.js';
 
 /** @import { Options } from './client.js' */
 /** @typedef {Awaited<ReturnType<typeof describeQueue>>} Queue */
@@ -10,11 +11,24 @@ import { callAll } from './cluster.js';
  * @param {Options} [options]
  */
 export async function describeQueue(name, options) {
-  const [{ queue, parked, partitionCount }, { queues }] = await Promise.all([
+  const [{ queue, parked, partitionCount }, { queues }, effective] = await Promise.all([
     call('Queue.DescribeQueue', { queue: name, maxPartitions: 1 }, options),
     call('Exchange.ListAmqpQueues', { name }, options),
+    effectivePolicy({ queue: name }, options),
   ]);
-  return { ...queues[0], topic: required(queue).topic, settings: required(queue?.settings), parked, partitionCount };
+  return { ...queues[0], topic: required(queue).topic, settings: required(queue?.settings), parked, partitionCount, effective };
+}
+
+/** RabbitMQ 4 gives up a message after this many returns. */
+const MANY_DELIVERIES = 20;
+
+/**
+ * Returns the first message that consumers keep returning to the head of an AMQP queue.
+ * @type {(queue: string, options: Options) => Promise<Api.QueueMessage | undefined>}
+ */
+export async function blockingMessage(queue, options) {
+  const returned = await ifAllowed(call('Queue.BrowseQueue', { queue }, options));
+  return returned?.messages.map(({ message }) => required(message)).find(({ attempt }) => attempt > MANY_DELIVERIES);
 }
 
 /** @param {Options} options */

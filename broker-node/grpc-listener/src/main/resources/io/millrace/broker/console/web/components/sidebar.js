@@ -16,6 +16,7 @@ const LISTS = [
   ['Groups', 'groups'],
   ['Queues', 'queues'],
   ['Exchanges', 'exchanges'],
+  ['Policies', 'policies'],
   ['Clients', 'clients'],
   ['Transactions', 'transactions'],
   ['Brokers', 'brokers'],

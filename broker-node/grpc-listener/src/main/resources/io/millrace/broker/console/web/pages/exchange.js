@@ -4,6 +4,7 @@ import { publishMessage } from '../actions/publish.js';
 import { call, required } from '../api/client.js';
 import { command } from '../api/command.js';
 import { fieldsJson, parseFields } from '../api/fields.js';
+import { effectivePolicy } from '../api/policies.js';
 import { poll } from '../api/poll.js';
 import { snippet } from '../components/clipboard.js';
 import { button } from '../components/dialog.js';
@@ -15,6 +16,7 @@ import { plural, time } from '../format.js';
 import { link, param } from '../router.js';
 import { html, when } from '../view.js';
 import { exchangeFeatures, isBuiltIn } from './exchanges.js';
+import { effectiveSection } from './policies.js';
 
 /** @type {Column<Api.BindingInfo>[]} */
 const BINDING_COLUMNS = [
@@ -102,12 +104,13 @@ const unroutableNotice = ({ exchange, messages, lastMillis, lastRoutingKey: key 
 /** @type {Page} */
 export function exchangePage(name, signal) {
   const described = poll(signal, 5, async (options) => {
-    const [{ exchange }, { bindings }, { exchanges }] = await Promise.all([
+    const [{ exchange }, { bindings }, { exchanges }, effective] = await Promise.all([
       call('Exchange.DescribeExchange', { name }, options),
       call('Exchange.ListBindings', { source: name }, options),
       call('Exchange.ListUnroutable', {}, options),
+      effectivePolicy({ exchange: name }, options),
     ]);
-    return { ...required(exchange), bindings, unroutable: exchanges.find((each) => each.exchange === name) };
+    return { ...required(exchange), bindings, effective, unroutable: exchanges.find((each) => each.exchange === name) };
   });
   const test = routeTest(name, signal);
   return () => html`
@@ -122,8 +125,9 @@ export function exchangePage(name, signal) {
     })}
     ${loaded(
       described,
-      ({ bindings, unroutable }) => html`
+      ({ bindings, effective, unroutable }) => html`
       ${when(unroutable, unroutableNotice)}
+      ${when(effective, effectiveSection)}
       ${section('Test a route', test())}
       ${section('Bindings', bindingTable(bindings, name ? 'No bindings yet.' : 'This exchange routes to the queue whose name is the routing key.'))}`,
     )}`;

@@ -98,6 +98,12 @@ function queueFindings({ name, statistics, paused }, hasDeadLetters, metrics) {
   const isStuck = unacked && Number(statistics.oldestMillis) > 5 * LATE_MILLIS && !statistics.acked?.perSecond;
   return [
     ...report(
+      ready && Number(statistics.redelivered?.perSecond) >= 1 && !statistics.acked?.perSecond,
+      tab('unacked'),
+      `The consumers of queue ${name} keep returning messages, and ack none.`,
+      'One message may block the queue. Open the queue to see which.',
+    ),
+    ...report(
       hasDeadLetters,
       tab('ready'),
       `Queue ${name} holds ${plural(ready, 'dead letter')}.`,

@@ -3,6 +3,7 @@ import { addBinding } from '../actions/exchanges.js';
 import { editQueue } from '../actions/queues.js';
 import { call, ifAllowed } from '../api/client.js';
 import { fieldText, findField } from '../api/fields.js';
+import { effectiveText } from '../api/policies.js';
 import { poll } from '../api/poll.js';
 import { button } from '../components/dialog.js';
 import { badge, commas, loaded, properties, quiet, section } from '../components/parts.js';
@@ -11,6 +12,7 @@ import { count, period, size, words } from '../format.js';
 import { link } from '../router.js';
 import { html, when } from '../view.js';
 import { bindingTable } from './exchange.js';
+import { effectiveSection, ruleValue } from './policies.js';
 
 /** @import { Queue } from '../api/queues.js' */
 
@@ -19,8 +21,9 @@ import { bindingTable } from './exchange.js';
  * @type {(queue: () => Queue, signal: AbortSignal) => View}
  */
 export function deadLetterTarget(queue, signal) {
-  const exchange = fieldText(findField(queue().arguments, 'x-dead-letter-exchange'));
-  const routingKey = fieldText(findField(queue().arguments, 'x-dead-letter-routing-key'));
+  const [exchange, routingKey] = ['dead-letter-exchange', 'dead-letter-routing-key'].map(
+    (key) => (queue().effective ? effectiveText(queue().effective, key) : fieldText(findField(queue().arguments, `x-${key}`))),
+  );
   const targets = poll(signal, 0, async (options) => {
     if (exchange === undefined) return [];
     if (routingKey !== undefined)
@@ -66,8 +69,8 @@ const amqpSettings = (queue) => [
   ...queue.arguments.map((field) => [
     field.name,
     html`
-    ${/-(ttl|expires|timeout)$/.test(field.name) && Number(field.integer) ? period(field.integer) : html`<code>${fieldText(field) || '""'}</code>`}
-    ${when(queue.policyArguments.includes(field.name), () => badge('policy'))}`,
+    ${ruleValue(field)}
+    ${when(queue.policyArguments.includes(field.name), () => badge('imported'))}`,
   ]),
 ];
 
@@ -85,8 +88,9 @@ export const queueSettingsTab = (queue) => (name, signal) => {
           ['Dead letters', target()],
           ['Topic', link(['topic', topic])],
         ]),
-        nativeQueue ? button(editQueue(queue())) : quiet('Arguments are fixed when a queue is declared.'),
+        nativeQueue ? button(editQueue(queue())) : quiet(html`Arguments are fixed. Change limits with a ${link(['policies'], 'policy')}.`),
       )}
+      ${when(queue().effective, effectiveSection)}
       ${section(
         'Bindings',
         loaded(bound, ({ bindings }) => bindingTable(bindings, 'Only the default exchange routes to this queue.')),

@@ -7,7 +7,7 @@ import { call, required } from '../api/client.js';
 import { clientAddress, clientHref, clientName, listClients } from '../api/clients.js';
 import { readMetrics } from '../api/cluster.js';
 import { poll } from '../api/poll.js';
-import { describeQueue, explainQueue } from '../api/queues.js';
+import { blockingMessage, describeQueue, explainQueue } from '../api/queues.js';
 import { chartsOf } from '../components/chart.js';
 import { button } from '../components/dialog.js';
 import { deliveryStatus, warnings } from '../components/findings.js';
@@ -117,10 +117,20 @@ const parkedKeys = ({ name, parked }) =>
     }),
   );
 
+/** @type {(queue: Queue, message: Api.QueueMessage) => Content} */
+const blockingNotice = ({ name, statistics }, { offset, attempt }) =>
+  notice(
+    html`The message at offset ${offset} was delivered ${count(attempt)} times, and can block the queue: it returns to its place ahead of
+      later messages. ${link(['queue', name, Number(statistics?.unacked) ? 'unacked' : 'ready'], 'Inspect it')}, and have its consumer
+      reject it without requeueing. For a quorum queue, a ${link(['policies'], 'policy')} with <code>delivery-limit</code> does that.`,
+    'warn',
+  );
+
 /** @type {Page} */
 export function queuePage(name, signal) {
   const described = poll(signal, 3, (options) => describeQueue(name, options));
   const statuses = poll(signal, 5, (options) => explainQueue(name, options));
+  const blocking = poll(signal, 5, (options) => blockingMessage(name, options));
   const showTabs = tabs(['queue', name], signal);
   const current = () => required(described.value);
   const pages = {
@@ -154,6 +164,7 @@ export function queuePage(name, signal) {
         NEED_ATTENTION,
       )}
       ${when(!statistics, () => notice(`The counts are unknown. ${NO_COUNTS}`, 'warn'))}
+      ${when(current().nativeQueue ? undefined : blocking.value, (message) => blockingNotice(current(), message))}
       ${parkedKeys(current())}
       ${showTabs(pages, { Dead: Number(statistics?.dead) ? count(statistics?.dead) : '' })}`,
     )}`;

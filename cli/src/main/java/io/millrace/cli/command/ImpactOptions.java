@@ -1,0 +1,42 @@
+package io.millrace.cli.command;
+
+import io.millrace.cli.output.Legible;
+import io.millrace.management.ChangeImpact;
+import java.io.IOException;
+import java.io.PrintStream;
+import picocli.CommandLine.Option;
+
+/** The options of a change that can remove messages from queues. */
+public final class ImpactOptions {
+    @Option(names = "--dry-run", description = "Show how many messages would be removed, without changing anything.")
+    private boolean isDryRun;
+
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not prompt before messages are removed. Without a terminal, there is no prompt.")
+    private boolean yes;
+
+    public boolean isDryRun() {
+        return isDryRun;
+    }
+
+    /**
+     * Prints the warnings of a change. If it removes messages, a user at a terminal must type a name.
+     *
+     * @throws CliException if the user types something else
+     */
+    public void review(Terminal terminal, ChangeImpact impact, String name) throws IOException {
+        PrintStream stream = isDryRun ? terminal.out() : terminal.err();
+        impact.warnings().forEach(warning -> stream.println(Legible.text(warning)));
+        if (isDryRun && !impact.removesMessages()) {
+            stream.println("No waiting message would be removed.");
+        }
+        if (impact.removesMessages()
+                && !isDryRun
+                && !yes
+                && Confirmation.isPossible(terminal)
+                && !Confirmation.isTyped(terminal, "Type '" + name + "' to continue", name)) {
+            throw new CliException(ExitCode.FAILURE, "nothing was changed");
+        }
+    }
+}

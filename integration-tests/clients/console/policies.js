@@ -1,0 +1,42 @@
+// Policies, and the message that blocks a queue.
+
+import { act, base64, buttonIn, call, go, inspect, inspectAll, onPage, row, withBrowser } from './support.js';
+
+const PAGES = { policies: '#/policies', 'effective-values': '#/queue/jobs/settings' };
+
+async function blockedQueue(page) {
+  await call('Exchange.DeclareAmqpQueue', { queue: { name: 'jobs', durable: true, arguments: [{ name: 'x-expires', integer: 3600000 }] } });
+  for (const body of 'abcde') await call('Exchange.PublishMessage', { message: { routingKey: 'jobs', body: base64(body) } });
+  for (let i = 0; i < 21; i++) await call('Exchange.GetMessages', { queue: 'jobs', count: 1 });
+  await go(page, '#/queue/jobs');
+  await page.getByText('The message at offset 0 was delivered').waitFor();
+  await inspect(page, 'blocked-queue');
+}
+
+async function setPolicy(page) {
+  await go(page, PAGES.policies);
+  await act(buttonIn(page, 'Set policy'), {
+    fields: { Name: 'short', Pattern: '^jobs', Definition: '{"max-length": 2, "dead-letter-exchange": "amq.fanout"}' },
+    effect: '3 messages would be dead-lettered',
+    command: `millrace policy set short '^jobs' '{"max-length": 2, "dead-letter-exchange": "amq.fanout"}' --apply-to queues`,
+    picture: 'set-policy',
+  });
+  await inspectAll(page, PAGES);
+  await row(page, 'max-length').getByText('Policy short').waitFor();
+}
+
+async function deletePolicy(page) {
+  await inspectAll(page, PAGES);
+  await go(page, PAGES.policies);
+  await act(buttonIn(row(page, 'short'), 'Delete'), {
+    effect: 'would have no dead-letter exchange',
+    command: 'millrace policy delete short',
+    confirm: 'short',
+  });
+  await page.getByText('There are no policies').waitFor();
+}
+
+await withBrowser(async (browser) => {
+  await onPage(browser, 'desktop', blockedQueue, setPolicy);
+  await onPage(browser, 'phone', deletePolicy);
+});
