@@ -97,6 +97,7 @@ public final class AmqpListener implements AutoCloseable {
         tasks.every("amqp-senders", TIDY_PAUSE, publisher::tidy);
         tasks.every("amqp-exchanges", TIDY_PAUSE, exchanges::tidy);
         tasks.every("amqp-unroutable", LOOK_PAUSE, unroutable::forgetDeleted);
+        tasks.every("amqp-dead-letters", LOOK_PAUSE, maintenance::retryDeadLetters);
         tasks.every("amqp-unused-queues", LOOK_PAUSE, maintenance::deleteUnused);
         tasks.every("amqp-expiring-messages", LOOK_PAUSE, publisher::reportExpiring);
         context.metrics().gauge("millrace.amqp.connections", "Number of open AMQP connections", server::connections);

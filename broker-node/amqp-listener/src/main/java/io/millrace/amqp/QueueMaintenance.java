@@ -2,6 +2,7 @@ package io.millrace.amqp;
 
 import io.millrace.amqp.publish.DeadLetterMoves;
 import io.millrace.amqp.publish.Publisher;
+import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.QueueRouter;
 import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.topology.ExchangesByVhost;
@@ -25,14 +26,22 @@ public final class QueueMaintenance implements QueueListener {
             QueueRouter router,
             Publisher publisher,
             FrontEndContext context) {
-        this.deadLetters = new DeadLetterMoves(core.queues(), queues, exchanges, router, publisher, context);
+        this.deadLetters = new DeadLetterMoves(core.queues(), exchanges, router, publisher, context);
         this.queues = queues;
         this.unused = new UnusedQueues(core.partitions(), queues, router, context.nanos());
     }
 
     @Override
     public void died(QualifiedName queue) {
-        deadLetters.begin(queue);
+        AmqpQueue found = queues.find(queue);
+        if (found != null) {
+            deadLetters.begin(found);
+        }
+    }
+
+    /** Retries the dead letters that were left. One task calls it several times a second. */
+    public void retryDeadLetters() {
+        deadLetters.look();
     }
 
     @Override

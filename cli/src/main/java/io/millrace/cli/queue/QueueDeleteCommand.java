@@ -12,8 +12,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "delete",
         header = "Delete a work queue. Its messages remain in the topic.",
-        description = "The queue's delivery state is deleted. A queue with dead messages can be deleted only"
-                + " with --force.",
+        description =
+                "The queue's delivery state is deleted. A queue with dead messages can be deleted only"
+                        + " with --force. Dead letters still reach their target: until then the queue is listed as NAME.deleted-ID. Deleting that with --force discards them.",
         footer = {
             "",
             "Examples:",

@@ -4,6 +4,7 @@ import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Message;
 import io.millrace.amqp.queue.QueueLeader;
 import io.millrace.amqp.queue.Replies;
+import io.millrace.amqp.state.Outstanding;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.Delivery;
@@ -172,11 +173,22 @@ public final class QueueWorker implements ChannelCredit.Source {
     /** Settles messages as {@link SettlementSender#send} does. */
     void settle(Kind kind, List<LeasedMessage> messages, Credit credit, IntConsumer done) {
         messages.forEach(leases::remove);
+        IntConsumer stored = kind == Kind.REJECT || kind == Kind.RETRY
+                ? rejecting(messages.size()).andThen(done)
+                : done;
         settlements.send(kind, messages, credit, count -> {
-            done.accept(count);
+            stored.accept(count);
             leaveIfDone();
         });
         scheduleStep();
+    }
+
+    /** Reports rejects to the host, and returns what counts them as stored. */
+    private IntConsumer rejecting(int count) {
+        Outstanding unstored = new Outstanding();
+        unstored.add(count);
+        host.rejecting(queue, unstored.none());
+        return unstored::done;
     }
 
     /** Returns messages that are not sent to the client. This never counts as a failed delivery. */

@@ -57,7 +57,10 @@ final class SettlementSender {
     /** Joins acks of adjacent messages. Only first deliveries can be acked as a range. */
     private static List<Settling> settlements(Kind kind, List<LeasedMessage> messages) {
         List<LeasedMessage> sorted = new ArrayList<>(messages);
-        sorted.sort(QUEUE_ORDER);
+        // Dead letters keep the order of their rejects.
+        if (kind != Kind.REJECT) {
+            sorted.sort(QUEUE_ORDER);
+        }
         List<Settling> all = new ArrayList<>();
         for (LeasedMessage one : sorted) {
             int last = all.size() - 1;

@@ -51,7 +51,7 @@ record VhostEndpoints(Core core, ToIntFunction<Caller> groupCount, LongSupplier 
 
     private void deleteTopics(Caller caller, List<Topic> topics) {
         List<Topics.Deletion> deletions =
-                Lists.transform(topics, topic -> new Topics.Deletion(topic.name(), topic.id()));
+                Lists.transform(topics, topic -> new Topics.Deletion(topic.name(), topic.id(), true));
         long deadlineNanos = nanos.getAsLong() + DELETE_TIMEOUT.toNanos();
         for (ItemResult<Topic> result : core.topics().deleteAll(caller, deletions, deadlineNanos)) {
             Fault fault = result.fault();

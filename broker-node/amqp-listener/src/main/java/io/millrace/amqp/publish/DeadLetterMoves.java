@@ -1,65 +1,58 @@
 package io.millrace.amqp.publish;
 
+import com.google.common.collect.Maps;
+import com.google.common.primitives.ImmutableLongArray;
 import io.millrace.amqp.queue.AmqpQueue;
-import io.millrace.amqp.queue.Message;
 import io.millrace.amqp.queue.QueueRouter;
-import io.millrace.amqp.state.Deaths.Reason;
-import io.millrace.amqp.topology.AmqpExchanges.Target;
-import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.topology.ExchangesByVhost;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.frontend.FrontEndContext;
-import io.millrace.broker.name.QualifiedName;
-import io.millrace.broker.queue.admin.DeadMessages;
-import io.millrace.broker.queue.admin.MessageScan;
+import io.millrace.broker.metadata.image.DeadLetterRoute;
+import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.SelectedTopics;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.queue.admin.PageTurns;
+import io.millrace.broker.queue.admin.PendingLetters;
+import io.millrace.broker.queue.admin.PendingLetters.Window;
+import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueCore;
+import io.millrace.broker.queue.source.RecordSource;
+import io.millrace.broker.quota.Tenant;
+import io.millrace.broker.quota.Throttle;
 import io.millrace.record.LogRecord;
-import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.millrace.replication.state.queue.QueueRecord;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.OptionalLong;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes dead messages to the dead-letter exchange of their queue. It works at the queue's leader. The copies are
- * stored first, then the queue forgets the messages: after a crash in between, a message is copied again. Thread safe.
- *
- * <p>A message that leads to no queue, or that a full queue refuses, is dropped. A queue with at-least-once dead
- * lettering keeps it instead, and tries again.
+ * Moves dead messages to the dead-letter exchange of their queue, in the order in which they died. It works at the queue's
+ * leader. The copies are stored first, then the queue forgets the messages: after a crash in between, a message is copied
+ * again. Thread safe, but {@link #look} is called by one thread at a time.
  */
 public final class DeadLetterMoves {
     private static final Logger LOG = LoggerFactory.getLogger(DeadLetterMoves.class);
-
-    private static final long TIMEOUT_NANOS = Duration.ofSeconds(30).toNanos();
     private static final int MAX_AT_ONCE = 500;
-
-    /** Maximum number of kept messages of a queue that some of their target queues have, and others do not. */
-    private static final int MAX_PARTLY_COPIED = 10_000;
-
     private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final long MAX_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** The pause after a pass that left messages, as a multiple of the duration of the pass. */
     private static final int PAUSE_FACTOR = 10;
 
+    /** How often the queues that have lost their dead-letter exchange are checked. There can be thousands. */
+    private static final long FORMER_CHECK_NANOS = TimeUnit.SECONDS.toNanos(15);
+
     private final QueueCore core;
-    private final AmqpQueues queues;
     private final ExchangesByVhost exchanges;
     private final QueueRouter router;
     private final Publisher publisher;
@@ -67,199 +60,236 @@ public final class DeadLetterMoves {
     private final LongSupplier nanos;
     private final PageTurns turns;
 
-    /** The queues whose dead messages are being copied, and whether others died since that began. */
-    private final Map<QualifiedName, Boolean> moving = new ConcurrentHashMap<>();
+    /** The ids of the queues whose dead messages are being copied, and whether others died since that began. */
+    private final Map<UUID, Boolean> moving = new ConcurrentHashMap<>();
+
+    /** The movers whose last pass has left messages, with the times of their next passes. */
+    private final Map<Mover, Long> paused = new ConcurrentHashMap<>();
+
+    /** No feed may report the dead messages of these topics' queues to a new leader. */
+    private final SelectedTopics draining =
+            new SelectedTopics(topic -> topic.queues().values().stream().anyMatch(QueueEntry::isDraining));
+
+    private final SelectedTopics withFormerRoute = new SelectedTopics(DeadLetterRoute::hasFormer);
+    private long formerCheckNanos;
 
     public DeadLetterMoves(
             QueueCore core,
-            AmqpQueues queues,
             ExchangesByVhost exchanges,
             QueueRouter router,
             Publisher publisher,
             FrontEndContext context) {
         this.core = core;
-        this.queues = queues;
         this.exchanges = exchanges;
         this.router = router;
         this.publisher = publisher;
         this.calls = context.calls();
         this.nanos = context.nanos();
         this.turns = new PageTurns(core.loader().admission().limitBytes(Lane.QUEUE_READ) / 4, calls);
+        this.formerCheckNanos = nanos.getAsLong();
     }
 
     /** Copies the dead messages of a queue, later. */
-    public void begin(QualifiedName queue) {
-        if (moving.put(queue, true) == null) {
+    public void begin(AmqpQueue queue) {
+        if (isMovedHere(queue) && moving.put(queue.entry().id(), true) == null) {
             new Mover(queue).beginPass();
         }
     }
 
-    private record Page(MessageScan.Step step, Map<Long, LogRecord> records) {}
+    /** Retries the messages that were left, also those of a former leader. To be called several times a second. */
+    public void look() {
+        long now = nanos.getAsLong();
+        paused.forEach((mover, dueNanos) -> {
+            if ((now - dueNanos >= 0 || mover.isOutdated()) && paused.remove(mover) != null) {
+                mover.beginPass();
+            }
+        });
+        AmqpQueue.of(draining.in(topics())).forEach(this::begin);
+        if (now - formerCheckNanos >= 0) {
+            formerCheckNanos = now + FORMER_CHECK_NANOS;
+            AmqpQueue.of(withFormerRoute.in(topics())).forEach(this::begin);
+        }
+    }
+
+    private TopicSet topics() {
+        return core.admin().partitions().image().topics();
+    }
+
+    private boolean isMovedHere(AmqpQueue queue) {
+        QueueEntry entry = queue.entry();
+        boolean staysDead = queue.policy().keepsDeadMessages()
+                || (queue.policy().deadLetterExchange() == null
+                        && !entry.settings().deadLetterTopic().isEmpty());
+        return (entry.isActive() || entry.isDraining())
+                && queue.topic().state() == Topic.State.LIVE
+                && queue.isDeclared()
+                && !staysDead
+                && router.isLedHere(queue);
+    }
+
+    /** @param offsets in the order of their deaths; some may have no row or record any more */
+    private record Page(ImmutableLongArray offsets, Map<Long, QueueRecord> rows, RecordSource.Selected read) {}
 
     /** Passes over the dead messages of one queue, a page at a time, until none is left. One step runs at a time. */
     private final class Mover {
-        private final QualifiedName name;
-
-        /** The queues that have a kept message already, by its offset. They get no second copy. */
-        private final Map<Long, Set<UUID>> copiedTo = new ConcurrentHashMap<>();
-
-        private @Nullable UUID queueId;
+        private final Throttle throttle;
+        private final DeadLetterCopies copies;
+        private AmqpQueue queue;
+        private Window window = Window.START;
+        private int pageSize = MAX_AT_ONCE;
         private long beginNanos;
         private boolean hasKept;
 
-        Mover(QualifiedName name) {
-            this.name = name;
+        Mover(AmqpQueue queue) {
+            Tenant tenant = core.loader()
+                    .admission()
+                    .tenant(Caller.BROKER.in(queue.topic().namespace()));
+            this.queue = queue;
+            this.throttle = tenant.newCopyThrottle();
+            this.copies = new DeadLetterCopies(exchanges, publisher, tenant);
+        }
+
+        /** Whether the queue was deleted or changed since the last step. */
+        boolean isOutdated() {
+            return !queue.topic().equals(topics().get(queue.topic().id()));
         }
 
         void beginPass() {
-            moving.put(name, false);
+            moving.put(queue.entry().id(), false);
             beginNanos = nanos.getAsLong();
             hasKept = false;
-            turns.await(turn -> read(0, turn));
+            window = Window.START;
+            awaitTurn();
         }
 
-        private void read(long from, PageTurns.Turn turn) {
-            AmqpQueue queue = queues.find(name);
-            // A new leader begins with all dead messages that it finds.
-            if (queue == null
-                    || !queue.isDeclared()
-                    || queue.policy().keepsDeadMessages()
-                    || !router.isLedHere(queue)) {
-                turn.close();
-                endPass(false);
-                return;
+        /** The wait for the quota comes first, so that it holds no memory that other namespaces need. */
+        private void awaitTurn() {
+            if (throttle.acquire(1, this::awaitTurn)) {
+                turns.await(this::step);
             }
-            if (!queue.entry().id().equals(queueId)) {
-                queueId = queue.entry().id();
-                copiedTo.clear();
-            }
-            var unused = CompletableFuture.completedFuture(Caller.BROKER.in(name.namespace()))
-                    .thenCompose(caller -> load(caller, from, turn))
-                    .thenComposeAsync(page -> move(queue, page), calls)
-                    .whenComplete((next, failure) -> {
+        }
+
+        private void step(PageTurns.Turn turn) {
+            var unused = CompletableFuture.completedFuture(turn)
+                    .thenCompose(this::movePage)
+                    .whenComplete((continues, failure) -> {
                         turn.close();
                         if (failure != null) {
                             LOG.debug(
-                                    "Failed to move the dead-lettered messages of queue {}; will retry", name, failure);
+                                    "Failed to move the dead-lettered messages of queue {}; will retry",
+                                    queue.qualifiedName(),
+                                    failure);
                             endPass(true);
-                        } else if (next.isPresent() && copiedTo.size() < MAX_PARTLY_COPIED) {
-                            turns.await(another -> read(next.getAsLong(), another));
+                        } else if (continues) {
+                            awaitTurn();
                         } else {
-                            endPass(hasKept || next.isPresent());
+                            endPass(hasKept);
                         }
                     });
         }
 
-        private CompletableFuture<Page> load(Caller caller, long from, PageTurns.Turn turn) {
-            MessageScan scan = MessageScan.ofRows(
-                    core, core.admin().get(caller, name.name()), 0, true, nanos.getAsLong() + TIMEOUT_NANOS);
-            MessageScan.Step step = scan.step(from).first(MAX_AT_ONCE);
-            return scan.recordsAsync(caller, step.messages()).thenApply(loaded -> {
-                // A publish may wait for a full disk, and must not keep queues from reading meanwhile.
-                try (loaded) {
-                    turn.loaded(loaded.grant().bytes());
-                    return new Page(step.within(loaded.value()), loaded.value().records());
-                }
-            });
+        /** Takes the queue's current metadata. Returns false if this broker has nothing more to do for it. */
+        private boolean refresh() {
+            Topic topic = topics().get(queue.topic().id());
+            QueueEntry entry =
+                    topic == null ? null : topic.queueWithId(queue.entry().id());
+            if (topic == null || entry == null) {
+                return false;
+            }
+            queue = new AmqpQueue(topic, entry);
+            return isMovedHere(queue);
         }
 
-        /** Copies a page and forgets its messages, except those that are kept. Returns where the next page begins. */
-        private CompletableFuture<OptionalLong> move(AmqpQueue queue, Page page) {
-            Map<Long, CompletableFuture<Boolean>> copies = new LinkedHashMap<>();
-            for (QueueRecord state : page.step().messages()) {
-                LogRecord record = page.records().get(state.offset());
-                // No consumer has rejected a message that was unreadable. After a repair it waits for a redrive.
-                if (record != null && !state.isUnreadable()) {
-                    copies.put(record.offset(), copy(queue, state, record));
-                }
+        /** Completes with whether the pass continues. */
+        private CompletableFuture<Boolean> movePage(PageTurns.Turn turn) {
+            if (!refresh()) {
+                return CompletableFuture.completedFuture(false);
             }
-            long end = page.step().next();
-            OptionalLong next = end == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(end);
-            return CompletableFuture.allOf(copies.values().toArray(CompletableFuture[]::new))
+            PendingLetters letters = new PendingLetters(core, new QueueAdmin.Named(queue.topic(), queue.entry()));
+            if (window.offsets().isEmpty()) {
+                window = letters.window(window.next().orElseThrow());
+            }
+            if (window.offsets().isEmpty()) {
+                return CompletableFuture.completedFuture(false);
+            }
+            ImmutableLongArray offsets = window.offsets()
+                    .subArray(0, Math.min(pageSize, window.offsets().length()));
+            Map<Long, QueueRecord> rows = letters.rows(offsets);
+            return letters.records(rows.values())
+                    .thenApply(loaded -> {
+                        // A publish may wait for a full disk, and must not keep queues from reading meanwhile.
+                        try (loaded) {
+                            turn.loaded(loaded.grant().bytes());
+                            return new Page(offsets, rows, loaded.value());
+                        }
+                    })
+                    // The rules must not be older than the rows: a message may have died under a new policy.
+                    .thenComposeAsync(
+                            page -> refresh() ? move(letters, page) : CompletableFuture.completedFuture(false), calls);
+        }
+
+        /** Copies the first messages of a page, as far as they were read and the quotas allow. */
+        private CompletableFuture<Boolean> move(PendingLetters letters, Page page) {
+            Map<Long, CompletableFuture<Boolean>> results = new HashMap<>();
+            long budget = throttle.readBytes(Integer.MAX_VALUE);
+            int handled = 0;
+            boolean isHeld = false;
+            for (long offset : page.offsets().asList()) {
+                QueueRecord row = page.rows().get(offset);
+                LogRecord record = page.read().records().get(offset);
+                if (budget <= 0 || (row != null && offset >= page.read().end())) {
+                    break;
+                }
+                // No consumer has rejected a message that was unreadable. After a repair it waits for a redrive.
+                if (row != null && record != null && !row.isUnreadable()) {
+                    DeadLetterCopies.Sent sent = copies.send(queue, row, record, throttle);
+                    if (sent == null) {
+                        isHeld = true;
+                        break;
+                    }
+                    results.put(offset, sent.isDone());
+                    budget -= sent.bytes();
+                }
+                handled++;
+            }
+            // A read that does not reach the first message is repeated for that message alone.
+            isHeld |= handled == 0 && pageSize == 1;
+            pageSize = Math.max(
+                    1, Math.min(MAX_AT_ONCE, 2 * (handled == page.offsets().length() ? pageSize : handled)));
+            window = window.without(handled);
+            hasKept |= isHeld;
+            boolean continues =
+                    !isHeld && (!window.offsets().isEmpty() || window.next().isPresent());
+            return CompletableFuture.allOf(results.values().toArray(CompletableFuture[]::new))
                     .thenApplyAsync(
                             all -> {
-                                List<Long> done = copies.keySet().stream()
-                                        .filter(offset -> Objects.requireNonNull(copies.get(offset))
-                                                .join())
-                                        .toList();
-                                hasKept |= done.size() < copies.size();
-                                if (!done.isEmpty()) {
-                                    forget(name, done);
-                                    done.forEach(copiedTo::remove);
-                                }
-                                return next;
+                                forget(letters, results);
+                                return continues;
                             },
                             calls);
         }
 
-        /** Publishes a dead message. Completes when the copies are stored, with whether the queue may forget it. */
-        private CompletableFuture<Boolean> copy(AmqpQueue queue, QueueRecord state, LogRecord record) {
-            Message message = Message.of(record, name.name());
-            Instant time = Instant.ofEpochSecond(TimeUnit.MICROSECONDS.toSeconds(state.changedMicros()));
-            Envelope letter = new DeadMessage(queue, message, record.headers(), reason(queue, state), time)
-                    .route(exchanges.of(name.namespace()));
-            boolean isKept = queue.policy().keepsDeadLetters();
-            if (letter == null || letter.targets().isEmpty()) {
-                return CompletableFuture.completedFuture(letter == null || !isKept);
+        private void forget(PendingLetters letters, Map<Long, CompletableFuture<Boolean>> results) {
+            List<Long> done = List.copyOf(
+                    Maps.filterValues(results, CompletableFuture::join).keySet());
+            hasKept |= done.size() < results.size();
+            if (!done.isEmpty()) {
+                letters.forget(done);
+                copies.forget(done);
             }
-            Set<UUID> served = copiedTo.getOrDefault(state.offset(), Set.of());
-            CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
-            for (Target target : letter.targets()) {
-                if (!served.contains(target.queue().entry().id())) {
-                    all = all.thenCombine(
-                            publish(letter, message.body(), target, state.offset(), isKept), Boolean::logicalAnd);
-                }
-            }
-            return all;
-        }
-
-        private CompletableFuture<Boolean> publish(
-                Envelope letter, byte[] body, Target target, long offset, boolean isKept) {
-            CompletableFuture<Boolean> done = new CompletableFuture<>();
-            publisher.publish(letter.only(target), body, fault -> {
-                if (fault == null) {
-                    copiedTo.computeIfAbsent(offset, any -> ConcurrentHashMap.newKeySet())
-                            .add(target.queue().entry().id());
-                }
-                // By default a full queue that refuses messages gets no dead letters either, as in RabbitMQ.
-                done.complete(fault == null || (!isKept && Publisher.isRefusal(fault)));
-            });
-            return done;
         }
 
         private void endPass(boolean isIncomplete) {
+            throttle.release();
+            window = Window.START;
             if (isIncomplete) {
-                long pause = PAUSE_FACTOR * (nanos.getAsLong() - beginNanos);
-                CompletableFuture.delayedExecutor(
-                                Math.max(MIN_PAUSE_NANOS, Math.min(MAX_PAUSE_NANOS, pause)),
-                                TimeUnit.NANOSECONDS,
-                                calls)
-                        .execute(this::beginPass);
-            } else if (!moving.remove(name, false)) {
+                long now = nanos.getAsLong();
+                paused.put(
+                        this,
+                        now + Math.max(MIN_PAUSE_NANOS, Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * (now - beginNanos))));
+            } else if (!moving.remove(queue.entry().id(), false)) {
                 beginPass();
             }
         }
-    }
-
-    private void forget(QualifiedName queue, List<Long> offsets) {
-        DeadMessages.Selection selection = new DeadMessages.Selection(0, offsets.get(0), offsets, "", offsets.size());
-        new DeadMessages(core.admin())
-                .forget(
-                        Caller.BROKER.in(queue.namespace()),
-                        queue.name(),
-                        selection,
-                        false,
-                        nanos.getAsLong() + TIMEOUT_NANOS);
-    }
-
-    private static Reason reason(AmqpQueue queue, QueueRecord state) {
-        if (state.state() == QueueRecord.State.EXPIRED) {
-            return queue.policy().isAlwaysFull() ? Reason.MAXLEN : Reason.EXPIRED;
-        }
-        if (state.ended() == Kind.REJECT) {
-            return Reason.REJECTED;
-        }
-        int limit = queue.policy().settings().maxFailures();
-        return limit > 0 && state.failures() >= limit ? Reason.DELIVERY_LIMIT : Reason.MAXLEN;
     }
 }

@@ -29,14 +29,20 @@ record DeadMessage(AmqpQueue queue, Message message, List<RecordHeader> recordHe
     @Nullable
     Envelope route(AmqpExchanges exchanges) {
         String exchange = queue.policy().deadLetterExchange();
-        if (exchange == null) {
-            return null;
-        }
+        return exchange == null
+                ? null
+                : route(exchanges, exchange, queue.policy().deadLetterKey());
+    }
+
+    /** @param key null: the message keeps its own routing keys */
+    @Nullable
+    Envelope route(AmqpExchanges exchanges, String exchange, @Nullable String key) {
         try {
             Properties before = Properties.read(message.properties());
             List<String> own = RoutingKeys.of(message.routingKey(), before.headers());
-            String key = queue.policy().deadLetterKey();
-            Death death = new Death(queue.name(), reason, time, message.exchange(), own, before.expiration());
+
+            Death death =
+                    new Death(queue.entry().sourceName(), reason, time, message.exchange(), own, before.expiration());
             byte[] properties = Properties.edited(
                     message.properties(),
                     Deaths.after(isRepublished() ? Map.of() : before.headers(), death),

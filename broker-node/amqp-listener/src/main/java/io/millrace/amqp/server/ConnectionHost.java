@@ -125,4 +125,9 @@ record ConnectionHost(AmqpConnection connection, int channel) implements Channel
     public String connectionId() {
         return connection.id().toString();
     }
+
+    @Override
+    public void rejecting(AmqpQueue queue, CompletableFuture<?> stored) {
+        connection.services().queues().rejecting(queue, stored);
+    }
 }

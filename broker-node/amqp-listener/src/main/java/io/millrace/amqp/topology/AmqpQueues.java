@@ -53,6 +53,7 @@ public final class AmqpQueues {
     private final Executor calls;
     private final Consumers consumers = new Consumers();
     private final Map<QualifiedName, CompletableFuture<?>> turns = new ConcurrentHashMap<>();
+    private final PendingRejects rejects = new PendingRejects();
     private final QueueTopics topics;
     private final ExclusiveQueues exclusive;
     private final AutoDeletes autoDeletes;
@@ -62,7 +63,7 @@ public final class AmqpQueues {
         this.core = core;
         this.router = router;
         this.calls = context.calls();
-        this.topics = new QueueTopics(core, config, calls, nanos);
+        this.topics = new QueueTopics(core, config, router, rejects, calls, nanos);
         this.exclusive = new ExclusiveQueues(
                 config.cluster().brokerId(), core.partitions(), context.health(), this, router, nanos);
         this.autoDeletes = new AutoDeletes(core.metadata(), this, router, consumers, nanos);
@@ -221,7 +222,16 @@ public final class AmqpQueues {
 
     /** Drops the messages that wait, and returns their number. */
     public CompletableFuture<Long> purge(QualifiedName name, UUID connection) {
-        return run(() -> router.purge(get(name, connection)));
+        return run(() -> {
+            AmqpQueue queue = get(name, connection);
+            topics.applyLimits(queue);
+            return router.purge(queue);
+        });
+    }
+
+    /** Notes settlements that may cause dead letters. A deletion of the queue through this listener waits for them. */
+    public void rejecting(AmqpQueue queue, CompletableFuture<?> stored) {
+        rejects.add(queue.entry().id(), stored);
     }
 
     /** Deletes a queue, and returns how many messages waited in it. It is no error if there is none. */

@@ -3,17 +3,18 @@ package io.millrace.amqp.topology;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Declaration;
 import io.millrace.amqp.queue.QueueRouter;
-import io.millrace.broker.access.Caller;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.topic.QueueDrain;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueDeclares;
+import io.millrace.error.FaultException;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Map;
@@ -23,7 +24,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Creates and deletes queues together with their topics. Thread safe; no method blocks. */
+/** Creates and deletes queues together with their topics. Thread safe; no method that returns a future blocks. */
 final class QueueTopics {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -34,9 +35,19 @@ final class QueueTopics {
     private final Executor calls;
     private final LongSupplier nanos;
     private final QueueDeclares declares;
+    private final QueueRouter router;
+    private final PendingRejects rejects;
 
     /** @param calls runs calls that block */
-    QueueTopics(Core core, BrokerConfig config, Executor calls, LongSupplier nanos) {
+    QueueTopics(
+            Core core,
+            BrokerConfig config,
+            QueueRouter router,
+            PendingRejects rejects,
+            Executor calls,
+            LongSupplier nanos) {
+        this.router = router;
+        this.rejects = rejects;
         this.core = core;
         this.config = config;
         this.calls = calls;
@@ -72,21 +83,54 @@ final class QueueTopics {
                 "retain.unconsumed.millis", "3153600000000");
     }
 
-    /** Deletes a queue with its messages. */
+    /** Deletes a queue with its messages. Its dead letters still reach their target. */
     CompletableFuture<Boolean> delete(AmqpQueue queue) {
         Topic topic = core.partitions().image().topic(queue.topic().id());
-        Caller caller = QueueRouter.caller(queue.topic().namespace());
+        QueueEntry entry =
+                topic == null ? null : topic.queueWithId(queue.entry().id());
+        if (topic == null || entry == null || entry.isDraining()) {
+            return CompletableFuture.completedFuture(true);
+        }
+        QueueAdmin admin = core.queues().admin();
+        QueueAdmin.Named known = new QueueAdmin.Named(topic, entry);
         // A topic that was not made for this queue stays, and so does one that has got other queues.
-        if (topic != null && topic.queueConfig().isDeclared() && topic.queues().size() == 1) {
-            return declares.drop(
-                            caller,
-                            new QueueAdmin.Named(topic, queue.entry()),
-                            QueueAdmin.DeadCount.IGNORED,
-                            deadline())
+        boolean keepsTopic = !queue.isDeclared() || topic.queues().size() > 1;
+        if (!QueueDrain.isNeeded(core.partitions().image(), topic, entry)) {
+            return discard(known, keepsTopic);
+        }
+        return rejects.stored(entry.id())
+                .thenApplyAsync(
+                        stored -> {
+                            applyLimits(queue);
+                            return admin.drain(known).begin(keepsTopic);
+                        },
+                        calls)
+                .thenCompose(drain -> drain.awaitAsync(calls)
+                        .thenCompose(waited -> drain.isStored()
+                                ? CompletableFuture.completedFuture(true)
+                                : discard(known, keepsTopic)));
+    }
+
+    /** Has the leader dead-letter the messages that have expired or overflowed, which it does before a count. Blocks. */
+    void applyLimits(AmqpQueue queue) {
+        try {
+            if (queue.hasDeadLetters()) {
+                var unused = router.status(queue);
+            }
+        } catch (FaultException e) {
+            if (router.exists(queue)) {
+                throw e;
+            }
+        }
+    }
+
+    private CompletableFuture<Boolean> discard(QueueAdmin.Named known, boolean keepsTopic) {
+        if (!keepsTopic) {
+            return declares.discard(QueueRouter.caller(known.topic().namespace()), known, deadline())
                     .thenApply(done -> true);
         }
         return run(() -> {
-            core.queues().admin().delete(caller, queue.name(), QueueAdmin.DeadCount.IGNORED, deadline());
+            core.queues().admin().discard(known, deadline());
             return true;
         });
     }

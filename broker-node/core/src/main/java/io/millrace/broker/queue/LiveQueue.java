@@ -68,6 +68,7 @@ final class LiveQueue {
     private QueuePolicy policy;
     private int connected;
     private int openRequests;
+    private long nextRank = 1;
 
     private boolean isClosed;
 
@@ -170,6 +171,15 @@ final class LiveQueue {
 
     long leaseNanos() {
         return TimeUnit.MILLISECONDS.toNanos(entry.settings().leaseMillis());
+    }
+
+    /** Returns the first of some ranks, which keep dead letters in the order of their settlements; 0: they get none. */
+    long takeRanks(int count) {
+        if (policy().deadLetterExchange() == null || partitions.image().formats() < Formats.FOURTH) {
+            return 0;
+        }
+        nextRank += count;
+        return nextRank - count;
     }
 
     /** Reports that messages may be dead or have expired, and are kept. */
@@ -405,7 +415,7 @@ final class LiveQueue {
     /** Applies the current metadata of the queue's topic, which is null if it is deleted. */
     void changed(@Nullable Topic known) {
         QueueEntry now = known == null ? null : known.queueWithId(id());
-        if (known == null || now == null || now.state() == QueueEntry.State.DELETING) {
+        if (known == null || now == null || now.isDeleted()) {
             end(Fault.of(ErrorCode.UNKNOWN_QUEUE, resource(), "The queue was deleted."));
         } else if (now.mirrored()) {
             end(mirrored(now));

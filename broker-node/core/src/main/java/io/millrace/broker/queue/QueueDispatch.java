@@ -217,7 +217,8 @@ public final class QueueDispatch {
     public CompletableFuture<List<QueueReason.Standing>> explain(Caller caller, String queue, Numbers wanted) {
         caller.require(Operation.DESCRIBE, Resource.queue(queue));
         Topic topic = topic(partitions, caller.qualify(queue));
-        QueueEntry entry = entry(topic, queue);
+        QueueEntry named = topic.queues().get(queue);
+        QueueEntry entry = named != null && named.isDraining() ? named : entry(topic, queue);
         return thread.call(() -> {
             LiveQueue known = live.get(entry.id());
             int consumers = known == null ? 0 : known.workers().consumers();

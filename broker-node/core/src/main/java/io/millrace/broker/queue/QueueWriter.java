@@ -262,7 +262,8 @@ final class QueueWriter {
         public QueueChange change() {
             List<Settlement> all = new ArrayList<>();
             requests.forEach(request -> all.addAll(request.settlements()));
-            return new QueueChange.Settle(all, queue.settings().maxFailures(), queue.keepsLeasedInPurge());
+            return new QueueChange.Settle(
+                    all, queue.settings().maxFailures(), queue.keepsLeasedInPurge(), queue.takeRanks(all.size()));
         }
 
         @Override

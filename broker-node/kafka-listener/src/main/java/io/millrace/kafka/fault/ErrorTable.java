@@ -60,7 +60,7 @@ public final class ErrorTable {
                 };
             case INVALID_TRANSACTION_STATE ->
                 family == Family.READ ? KafkaError.UNKNOWN_SERVER_ERROR : KafkaError.INVALID_TXN_STATE;
-            case TRANSACTION_LIMIT_EXCEEDED, QUOTA_EXCEEDED, READ_ONLY_TOPIC ->
+            case TRANSACTION_LIMIT_EXCEEDED, QUOTA_EXCEEDED, READ_ONLY_TOPIC, QUEUE_NOT_EMPTY ->
                 family == Family.READ ? KafkaError.UNKNOWN_SERVER_ERROR : KafkaError.POLICY_VIOLATION;
             case METADATA_TOO_LARGE -> KafkaError.OFFSET_METADATA_TOO_LARGE;
             case INVALID_GROUP_NAME -> KafkaError.INVALID_GROUP_ID;

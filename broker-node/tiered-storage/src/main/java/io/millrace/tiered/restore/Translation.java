@@ -121,7 +121,8 @@ record Translation(ClusterImage source, RestoreRow restore) {
     private Map<String, QueueEntry> queues(Topic topic) {
         Map<String, QueueEntry> queues = new HashMap<>();
         for (QueueEntry queue : topic.queues().values()) {
-            if (queue.state() == QueueEntry.State.LIVE) {
+            // The copy of a single topic must not publish the dead letters of a deleted queue again.
+            if (queue.state() == QueueEntry.State.LIVE || (queue.isDraining() && !restore.hasTopic())) {
                 UUID id = id(queue.id());
                 String name = queue.group().isEmpty() || !restore.hasTopic() ? queue.name() : shareName(queue, id);
                 queues.put(
@@ -134,7 +135,8 @@ record Translation(ClusterImage source, RestoreRow restore) {
                                 queue.settings(),
                                 queue.group(),
                                 queue.mirrored(),
-                                queue.share()));
+                                queue.share(),
+                                queue.formerName()));
             }
         }
         return queues;

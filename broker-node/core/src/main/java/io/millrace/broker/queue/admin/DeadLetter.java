@@ -34,7 +34,7 @@ final class DeadLetter {
             return null;
         }
         String origin = known.topic().name() + "/" + partition + "/" + state.offset();
-        headers.add(header(DeadLetterHeaders.QUEUE, known.queue().name()));
+        headers.add(header(DeadLetterHeaders.QUEUE, known.queue().sourceName()));
         headers.add(header(DeadLetterHeaders.ORIGIN, origin));
         headers.add(header(DeadLetterHeaders.REASON, state.reason()));
         headers.add(header(DeadLetterHeaders.ATTEMPTS, Integer.toString(state.attempt())));

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.name.Namespace;
 import io.millrace.broker.periodic.TaskFailures;
 import io.millrace.broker.produce.PlainRecords;
 import io.millrace.broker.produce.PlainRecords.Plain;
@@ -16,6 +17,9 @@ import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.source.Loaded;
 import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.source.RecordSource;
+import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.broker.quota.Tenant;
+import io.millrace.broker.quota.Throttle;
 import io.millrace.error.FaultException;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.shard.Shard;
@@ -25,6 +29,7 @@ import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.v1.PublishResult;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -67,6 +72,9 @@ public final class DeadLetters {
     /** Offsets that were copied and removed, which this broker's replica may not have applied yet. */
     private final Map<Source, Set<Long>> done = new HashMap<>();
 
+    /** A namespace keeps its place in the line for its quota from one pass to the next. */
+    private final Map<Namespace, Throttle> throttles = new HashMap<>();
+
     private record Source(UUID queue, int partition) {}
 
     public DeadLetters(
@@ -90,7 +98,16 @@ public final class DeadLetters {
 
     /** Copies the current dead messages. A fault is logged, and the rest of the queue is left for the next call. */
     public synchronized void copy(long timeoutNanos) {
-        copied.in(partitions.image().topics()).forEach(topic -> copy(topic, timeoutNanos));
+        Collection<Topic> topics = copied.in(partitions.image().topics());
+        topics.forEach(topic -> copy(topic, timeoutNanos));
+        Set<UUID> queues = topics.stream()
+                .flatMap(topic -> topic.queues().values().stream())
+                .map(QueueEntry::id)
+                .collect(Collectors.toSet());
+        done.keySet().removeIf(source -> !queues.contains(source.queue()));
+        throttles
+                .keySet()
+                .removeIf(namespace -> !partitions.image().namespaces().contains(namespace));
     }
 
     /** Does the same for the queues of one topic. */
@@ -118,7 +135,8 @@ public final class DeadLetters {
     }
 
     private static boolean hasTarget(QueueEntry queue) {
-        return queue.isActive() && !queue.settings().deadLetterTopic().isEmpty();
+        return (queue.isActive() || queue.isDraining())
+                && !queue.settings().deadLetterTopic().isEmpty();
     }
 
     private void copy(Named known, long timeoutNanos) {
@@ -172,8 +190,13 @@ public final class DeadLetters {
         Set<Long> copiedBefore = done.computeIfAbsent(new Source(queue, number), any -> new HashSet<>());
         Set<Long> seen = new HashSet<>();
         List<QueueRecord> dead = shard.queues().dead(id, queue, 0, AT_ONCE);
+        Tenant tenant = loader.admission().tenant(Caller.BROKER.in(to.namespace()));
+        Throttle throttle = throttles.computeIfAbsent(to.namespace(), any -> tenant.newCopyThrottle());
         while (!dead.isEmpty()) {
-            if (deadlineNanos - nanos.getAsLong() <= 0) {
+            if (!known.queue().isDraining()) {
+                tenant.requireStorage();
+            }
+            if (deadlineNanos - nanos.getAsLong() <= 0 || !throttle.acquire(1, () -> {})) {
                 return;
             }
             dead.forEach(one -> seen.add(one.offset()));
@@ -189,6 +212,10 @@ public final class DeadLetters {
                 found = loaded.value();
             }
             List<Long> copied = publish(known, number, open, found.records(), to, target, deadlineNanos);
+            throttle.charge(found.records().values().stream()
+                    .filter(record -> copied.contains(record.offset()))
+                    .mapToLong(Delivery::sizeOf)
+                    .sum());
             if (!copied.isEmpty()) {
                 var unused = admin.execute(
                         new OnQueue(id, queue, new QueueChange.Forget(copied)),

@@ -71,6 +71,9 @@ public final class DeadMessageResolver {
     public ResolveDeadMessagesResponse resolve(
             Caller caller, ResolveDeadMessagesRequest request, int partition, long deadlineNanos) {
         Named queue = core.admin().get(caller, request.getQueue());
+        if (!request.getDryRun()) {
+            QueueAdmin.requireNotDraining(queue);
+        }
         Resource resource = Resource.queue(request.getQueue());
         Map<Audit.Result, Long> outcomes = new LinkedHashMap<>();
         Supplier<ResolveDeadMessagesResponse> pass =

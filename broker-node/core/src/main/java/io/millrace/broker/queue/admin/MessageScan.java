@@ -164,6 +164,7 @@ public final class MessageScan {
 
     private Function<ReadMemory, RecordSource.Selected> recordRead(Caller caller, List<QueueRecord> messages) {
         caller.require(Operation.READ, Resource.queue(queue.queue().name()));
+        QueueAdmin.checkDraining(caller, Operation.READ, queue);
         TreeSet<Long> offsets = new TreeSet<>(Lists.transform(messages, QueueRecord::offset));
         return memory -> view == MessageView.VIEW_DEAD ? source.getDead(offsets, memory) : source.get(offsets, memory);
     }

@@ -16,6 +16,7 @@ import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.metadata.topic.QueueDrain;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.QueueDispatch;
@@ -190,15 +191,34 @@ public record QueueAdmin(
         return new Named(topic, Objects.requireNonNull(topic.queues().get(name)));
     }
 
-    /** As {@link #get}, for a change. Faults: also INVALID_REQUEST, if a link copies the queue. */
+    /** As {@link #get}, for a change. Faults: also INVALID_REQUEST, if a link copies the queue, or it is draining. */
     Named changeable(Caller caller, String name) {
         Named known = get(caller, name);
+        requireNotDraining(known);
         if (known.queue().mirrored()) {
             throw Faults.invalid(
                     known.queue().resource(),
                     "The queue is a copy from another cluster. Change it there, or promote its topic first.");
         }
         return known;
+    }
+
+    static void requireNotDraining(Named known) {
+        if (known.queue().isDraining()) {
+            throw Faults.invalid(
+                    known.queue().resource(),
+                    "The queue is deleted, and only passes on its dead letters. To discard them, delete it with force.");
+        }
+    }
+
+    /** The rules for the former name of a draining queue still apply, and those of its topic in place of a share group's. */
+    static void checkDraining(Caller caller, Operation operation, Named known) {
+        if (known.queue().isDraining()) {
+            caller.check(operation, Resource.queue(known.queue().formerName()));
+            if (!StrictQueues.areOn(known.topic())) {
+                caller.requireTopic(Operation.READ, known.topic().name());
+            }
+        }
     }
 
     /** Returns the queues of the caller's namespace, sorted by name. */
@@ -318,15 +338,46 @@ public record QueueAdmin(
         DeadCount IGNORED = () -> 0;
 
         long get();
+
+        default boolean isForced() {
+            return equals(IGNORED);
+        }
     }
 
     public void delete(Caller caller, String name, DeadCount dead, long deadlineNanos) {
-        caller.change(Operation.DELETE, Resource.queue(name)).run(() -> delete(get(caller, name), dead, deadlineNanos));
+        caller.change(Operation.DELETE, Resource.queue(name)).run(() -> {
+            Named known = get(caller, name);
+            checkDraining(caller, Operation.DELETE, known);
+            delete(known, dead, deadlineNanos);
+        });
     }
 
     /** Deletes a queue, or continues its deletion. Checks no rights. */
     public void delete(Named known, DeadCount dead, long deadlineNanos) {
         requireNoDead(known, dead.get());
+        if (needsDrain(known, dead)) {
+            QueueDrain drain = drain(known).begin(true);
+            drain.await(QueueDrain.WAIT, deadlineNanos);
+            if (drain.isStored()) {
+                return;
+            }
+        }
+        discard(known, deadlineNanos);
+    }
+
+    /** Whether a deletion passes on dead letters first. Force discards those of a queue that is draining already. */
+    public boolean needsDrain(Named known, DeadCount dead) {
+        return known.queue().isDraining()
+                ? !dead.isForced()
+                : QueueDrain.isNeeded(metadata.image(), known.topic(), known.queue());
+    }
+
+    public QueueDrain drain(Named known) {
+        return new QueueDrain(metadata, partitions, commands, nanos, known.topic(), known.queue());
+    }
+
+    /** Deletes a queue together with its dead letters. Checks no rights. */
+    public void discard(Named known, long deadlineNanos) {
         QueueEntry deleting = known.queue().withState(QueueEntry.State.DELETING);
         metadata.topics().putQueue(known.topic().id(), deleting);
         finishDeletion(known.topic(), deleting, deadlineNanos);
@@ -338,7 +389,9 @@ public record QueueAdmin(
             throw Faults.failed(
                     ErrorCode.QUEUE_NOT_EMPTY,
                     known.queue().resource(),
-                    "The queue has " + dead + " dead messages. Redrive them, or force the deletion.");
+                    "The queue has " + dead + " dead messages. "
+                            + (known.queue().isDraining() ? "Wait until its target has taken them" : "Redrive them")
+                            + ", or force the deletion.");
         }
     }
 
@@ -362,6 +415,8 @@ public record QueueAdmin(
             try {
                 if (queue.state() == QueueEntry.State.CREATING) {
                     finishCreation(known.topic(), queue, deadline);
+                } else if (queue.isDraining()) {
+                    var unused = drain(known).advance(deadline);
                 } else {
                     finishDeletion(known.topic(), queue, deadline);
                 }

@@ -10,19 +10,22 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.SharedChanges;
+import io.millrace.broker.metadata.topic.QueueDrain;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
+import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.common.Faults;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
  * Creates and deletes queues that have a topic of their own, each by one command. The queue can be used at once, and
  * the leader of its shard creates the partition: see {@link io.millrace.broker.metadata.topic.PartitionReconciler}. A cluster with
- * formats 1 needs several steps. Thread safe; nothing blocks. A {@link FaultException} is thrown for a bad request, and
+ * formats 1 needs several steps. Thread safe; only {@link #drop} blocks. A {@link FaultException} is thrown for a bad request, and
  * fails the future otherwise.
  *
  * @param calls runs the steps, which block
@@ -103,6 +106,7 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
 
     private CompletableFuture<?> delete(Caller caller, Named known, QueueAdmin.DeadCount dead, long deadlineNanos) {
         Topic topic = known.topic();
+        QueueAdmin.checkDraining(caller, Operation.DELETE, known);
         QueueAdmin.requireNoDead(known, dead.get());
         if (topic.queues().values().stream()
                 .anyMatch(other -> !other.id().equals(known.queue().id()))) {
@@ -111,10 +115,37 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
                     "Cannot delete the queue with its topic: topic " + topic.name()
                             + " has other queues. Delete the queue without its topic.");
         }
+        if (!admin.needsDrain(known, dead)) {
+            return discard(caller, known, deadlineNanos);
+        }
+        // The topic of an AMQP queue has a random name, so no client needs it to be gone.
+        boolean mayLinger = !known.queue().isDraining()
+                && StrictQueues.areOn(topic)
+                && topic.partitions().size() == 1;
+        QueueDrain drain = admin.drain(known).begin(!mayLinger);
+        drain.await(mayLinger ? QueueDrain.WAIT : QueueDrain.TOPIC_WAIT, deadlineNanos);
+        if (mayLinger && drain.isStored()) {
+            return CompletableFuture.completedFuture(true);
+        }
+        if (!dead.isForced()) {
+            drain.requireDrained();
+        }
+        return discardTopic(Caller.BROKER.in(caller.namespace()), topic, deadlineNanos);
+    }
+
+    /** Deletes the only queue of a topic together with its dead letters and the topic. */
+    public CompletableFuture<?> discard(Caller caller, Named known, long deadlineNanos) {
+        Topic topic = known.topic();
         return isOneCommand()
                         && topic.state() == Topic.State.LIVE
                         && topic.partitions().size() == 1
                 ? changes.drop(topic.id(), known.queue().id())
-                : CompletableFuture.runAsync(() -> topics.delete(caller, topic.name(), deadlineNanos), calls);
+                : discardTopic(caller, topic, deadlineNanos);
+    }
+
+    private CompletableFuture<?> discardTopic(Caller caller, Topic topic, long deadlineNanos) {
+        List<Topics.Deletion> deletion = List.of(new Topics.Deletion(topic.name(), topic.id(), true));
+        return CompletableFuture.supplyAsync(
+                () -> topics.deleteAll(caller, deletion, deadlineNanos).get(0).get(), calls);
     }
 }

@@ -133,7 +133,7 @@ public final class QueueWire {
                         .setLastReason(state.reason()))
                 .setEnded(ended(state.ended()))
                 .setChangedAtMicros(state.changedMicros())
-                .setDueAtMicros(state.dueMicros());
+                .setDueAtMicros(state.rank() == 0 ? state.dueMicros() : 0);
     }
 
     private static LeaseEnd ended(@Nullable Kind kind) {

@@ -152,6 +152,10 @@ public final class PolicyChanges {
 
     private static Topic applied(Topic topic, PolicySet policies, PolicyMatcher matcher) {
         QueueEntry queue = QueuePolicy.declaredQueue(topic);
+        if (queue != null && queue.isDraining()) {
+            // Its dead letters keep the route that they had at its deletion.
+            return topic;
+        }
         QueueConfig config = topic.queueConfig();
         // The operator policy comes first, so that expensive patterns of users cannot use up its steps.
         for (Kind kind : List.of(Kind.OPERATOR, Kind.POLICY)) {
@@ -163,6 +167,7 @@ public final class PolicyChanges {
                 config = config.withPolicy(kind, chosen);
             }
         }
-        return topic.withQueueConfig(config);
+        Topic next = topic.withQueueConfig(config);
+        return queue == null ? next : DeadLetterRoute.carriedOver(topic, next, queue);
     }
 }

@@ -2,13 +2,18 @@ package io.millrace.broker.metadata.image;
 
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.UUID;
 
 /** Changes the queues in a {@link ClusterImage}. Pure; changes are idempotent. */
 public final class QueueChanges {
+    /** The name of a draining queue has this many code points of its former name, so that it is never too long. */
+    private static final int KEPT_CODE_POINTS = 50;
+
     private QueueChanges() {}
 
     /** Creates a queue in state CREATING, or advances the state of an existing one, never back. */
@@ -88,6 +93,34 @@ public final class QueueChanges {
                 image.withTopic(topic.dropped()), topic.namespace().qualify(known.name())));
     }
 
+    /** LIVE → DRAINING. The queue loses its bindings, and its name is free. */
+    public static Outcome drain(ClusterImage image, UUID topicId, UUID queue, boolean keepsTopic) {
+        Formats.require(Formats.FOURTH, image, "The command");
+        Topic topic = image.topic(topicId);
+        QueueEntry known = topic == null ? null : topic.queueWithId(queue);
+        if (topic == null || topic.state() != Topic.State.LIVE || known == null || !known.isActive()) {
+            return new Outcome.Unchanged();
+        }
+        QueueEntry draining = known.draining(drainingName(image, topic.namespace(), known));
+        Map<String, QueueEntry> queues = new HashMap<>(topic.queues());
+        queues.remove(known.name());
+        queues.put(draining.name(), draining);
+        Topic next = (keepsTopic ? topic : topic.endingWith(draining)).withQueues(queues);
+        return Outcome.changed(ExchangeChanges.withoutQueue(
+                image.withTopic(next), topic.namespace().qualify(known.name())));
+    }
+
+    private static String drainingName(ClusterImage image, Namespace namespace, QueueEntry queue) {
+        int[] kept = queue.name().codePoints().limit(KEPT_CODE_POINTS).toArray();
+        for (int number = (int) queue.id().getLeastSignificantBits(); ; number++) {
+            String name = new String(kept, 0, kept.length) + ".deleted-"
+                    + HexFormat.of().toHexDigits(number);
+            if (image.queueTopic(namespace.qualify(name)) == null) {
+                return name;
+            }
+        }
+    }
+
     private static Outcome with(ClusterImage image, Topic topic, QueueEntry queue) {
         Map<String, QueueEntry> next = new HashMap<>(topic.queues());
         next.put(queue.name(), queue);
@@ -99,6 +132,9 @@ public final class QueueChanges {
         QueueEntry known = topic == null ? null : topic.queueWithId(queue);
         if (topic == null || known == null) {
             return new Outcome.Unchanged();
+        }
+        if (topic.endsWith(known)) {
+            return drop(image, topicId, queue);
         }
         Map<String, QueueEntry> next = new HashMap<>(topic.queues());
         next.remove(known.name());

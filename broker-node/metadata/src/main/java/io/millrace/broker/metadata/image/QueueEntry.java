@@ -12,6 +12,7 @@ import java.util.UUID;
  * @param group the share group that owns the queue; empty: none
  * @param mirrored a link copies it, so it delivers nothing; this ends when its topic is promoted, or when its
  *     share group uses it
+ * @param formerName the name of a draining queue before its deletion; empty for other queues
  */
 public record QueueEntry(
         UUID id,
@@ -21,7 +22,8 @@ public record QueueEntry(
         Settings settings,
         String group,
         boolean mirrored,
-        ShareRules share) {
+        ShareRules share,
+        String formerName) {
     /** Thousands of queues have the same settings, in memory once. */
     private static final Interner<Settings> SETTINGS = Interners.newWeakInterner();
 
@@ -32,7 +34,7 @@ public record QueueEntry(
 
     /** Creates a queue that no link copies. */
     public QueueEntry(UUID id, String name, State state, boolean atStart, Settings settings, String group) {
-        this(id, name, state, atStart, settings, group, false, ShareRules.DEFAULT);
+        this(id, name, state, atStart, settings, group, false, ShareRules.DEFAULT, "");
     }
 
     /** Creates a queue that belongs to no share group. */
@@ -40,10 +42,12 @@ public record QueueEntry(
         this(id, name, state, atStart, settings, "");
     }
 
-    /** CREATING → LIVE → DELETING → gone. */
+    /** CREATING → LIVE → DRAINING or DELETING → gone. */
     public enum State {
         CREATING,
         LIVE,
+        /** Deleted, except for the dead letters that it has not passed on yet. Needs formats 4. */
+        DRAINING,
         DELETING
     }
 
@@ -151,19 +155,19 @@ public record QueueEntry(
     }
 
     public QueueEntry withName(String next) {
-        return new QueueEntry(id, next, state, atStart, settings, group, mirrored, share);
+        return new QueueEntry(id, next, state, atStart, settings, group, mirrored, share, formerName);
     }
 
     public QueueEntry withState(State next) {
-        return new QueueEntry(id, name, next, atStart, settings, group, mirrored, share);
+        return new QueueEntry(id, name, next, atStart, settings, group, mirrored, share, formerName);
     }
 
     public QueueEntry withSettings(Settings next) {
-        return new QueueEntry(id, name, state, atStart, next, group, mirrored, share);
+        return new QueueEntry(id, name, state, atStart, next, group, mirrored, share, formerName);
     }
 
     public QueueEntry withShare(ShareRules next) {
-        return new QueueEntry(id, name, state, atStart, settings, group, mirrored, next);
+        return new QueueEntry(id, name, state, atStart, settings, group, mirrored, next, formerName);
     }
 
     public boolean isOfShareGroup() {
@@ -171,12 +175,31 @@ public record QueueEntry(
     }
 
     public QueueEntry withMirrored(boolean next) {
-        return new QueueEntry(id, name, state, atStart, settings, group, next, share);
+        return new QueueEntry(id, name, state, atStart, settings, group, next, share, formerName);
     }
 
     /** Returns the queue as a link's copy, which starts at the oldest record and is inactive until its promotion. */
     public QueueEntry asCopy() {
-        return new QueueEntry(id, name, state, true, settings, group, true, share);
+        return new QueueEntry(id, name, state, true, settings, group, true, share, formerName);
+    }
+
+    /** Returns the queue after its deletion, which frees its name and its place in a share group. */
+    QueueEntry draining(String nextName) {
+        return new QueueEntry(id, nextName, State.DRAINING, atStart, settings, "", false, share, name);
+    }
+
+    public boolean isDraining() {
+        return state == State.DRAINING;
+    }
+
+    /** Whether the deletion of the queue has begun. */
+    public boolean isDeleted() {
+        return state.compareTo(State.LIVE) > 0;
+    }
+
+    /** Returns the name that the queue's dead letters have as their source. */
+    public String sourceName() {
+        return formerName.isEmpty() ? name : formerName;
     }
 
     /** Whether the queue may deliver, expire and dead-letter messages. */

@@ -107,7 +107,7 @@ public final class QueuePolicy {
         for (QueueEntry queue : topic.queues().values()) {
             if (queue.settings().leaseMillis() == LEASE_MILLIS
                     && queue.group().isEmpty()
-                    && (found == null || byLikeness(topic).compare(queue.name(), found.name()) > 0)) {
+                    && (found == null || byLikeness(topic).compare(queue.sourceName(), found.sourceName()) > 0)) {
                 found = queue;
             }
         }

@@ -60,6 +60,8 @@ public record Topic(
         FORMER_ID("former-id:"),
         /** Precedes the name of another cluster's link that has read the topic. Needs formats 3. */
         READ_BY("read-by:"),
+        /** Precedes the name of the draining queue with which the topic is deleted. Needs formats 4. */
+        ENDS_WITH("ends-with:"),
         /** The topic was deleted with its only queue. Only earlier releases read this flag. */
         DROPPED("dropped");
 
@@ -374,6 +376,18 @@ public record Topic(
 
     private List<String> featuresWithout(Feature removed) {
         return features.stream().filter(name -> !name.equals(removed.stored)).toList();
+    }
+
+    Topic endingWith(QueueEntry queue) {
+        return with(state, partitions, featuresWith(Feature.ENDS_WITH.stored + queue.name()), queues);
+    }
+
+    /** Whether the topic is deleted when this queue has drained. It stays if it has got another queue meanwhile. */
+    boolean endsWith(QueueEntry queue) {
+        return state == State.LIVE
+                && queues.size() == 1
+                && partitions.size() == 1
+                && features.contains(Feature.ENDS_WITH.stored + queue.name());
     }
 
     /** Returns the topic as DELETING, without its queue. */

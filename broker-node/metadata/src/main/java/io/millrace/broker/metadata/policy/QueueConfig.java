@@ -49,6 +49,8 @@ public record QueueConfig(Map<String, String> stored) {
 
     private static final String POLICY = "amqp.policy";
     private static final String OPERATOR_POLICY = "amqp.operator-policy";
+    private static final String FORMER_EXCHANGE = "amqp.former-dead-letter-exchange";
+    private static final String FORMER_KEY = "amqp.former-dead-letter-routing-key";
 
     /** The keys by which a queue is deleted, or drops or forwards its waiting messages. */
     private static final List<PolicyKey> REMOVING = List.of(
@@ -182,6 +184,23 @@ public record QueueConfig(Map<String, String> stored) {
         return withPolicy(Kind.POLICY, null).withPolicy(Kind.OPERATOR, null);
     }
 
+    /** Returns the dead-letter exchange that a change of policies has removed, or null. */
+    public @Nullable String formerExchange() {
+        return stored.get(FORMER_EXCHANGE);
+    }
+
+    public @Nullable String formerKey() {
+        return stored.get(FORMER_KEY);
+    }
+
+    /** Returns a copy with these former values. Null removes a value. */
+    public QueueConfig withFormerRoute(@Nullable String exchange, @Nullable String key) {
+        Map<String, String> next = new HashMap<>(stored);
+        next.compute(FORMER_EXCHANGE, (name, before) -> exchange);
+        next.compute(FORMER_KEY, (name, before) -> key);
+        return new QueueConfig(next);
+    }
+
     private static String prefix(Kind kind) {
         return kind == Kind.POLICY ? POLICY : OPERATOR_POLICY;
     }
@@ -201,10 +220,12 @@ public record QueueConfig(Map<String, String> stored) {
      * @param hasPolicies whether the cluster's formats allow policies, from which the queue is then exempt
      */
     public QueueConfig keepingMessages(boolean hasPolicies) {
-        Map<String, String> kept = new HashMap<>(withoutClients().withoutPolicies().stored);
+        Map<String, String> kept =
+                new HashMap<>(withoutClients().withoutPolicies().withFormerRoute(null, null).stored);
         kept.remove(AUTO_DELETE);
         REMOVING.forEach(key -> kept.remove(ARGUMENT + key.argument()));
         if (declaredValue(PolicyKey.DEAD_LETTER_EXCHANGE) != null
+                || formerExchange() != null
                 || policyValue(Kind.POLICY, PolicyKey.DEAD_LETTER_EXCHANGE) != null) {
             kept.put(KEEPS_DEAD, "true");
         }

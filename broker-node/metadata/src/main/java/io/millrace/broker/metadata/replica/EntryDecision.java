@@ -28,6 +28,7 @@ import io.millrace.error.FaultException;
 import io.millrace.internal.v1.AlterTopic;
 import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.BindingRow;
+import io.millrace.internal.v1.DropQueue;
 import io.millrace.internal.v1.LayoutCommand;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.protocol.UnknownFields;
@@ -35,6 +36,7 @@ import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -255,11 +257,7 @@ final class EntryDecision {
                         image,
                         MetadataCodec.newTopic(entry.getDeclareQueue()),
                         QueueCodec.queue(entry.getDeclareQueue().getQueue()));
-            case DROP_QUEUE ->
-                QueueChanges.drop(
-                        image,
-                        IdBytes.id(entry.getDropQueue().getTopicId()),
-                        IdBytes.id(entry.getDropQueue().getQueueId()));
+            case DROP_QUEUE -> drop(image, entry.getDropQueue());
             case LAYOUT -> changeLayout(image, entry.getLayout());
             case CHANGE_QUOTAS ->
                 image.changeQuotas(QuotaCodec.changes(entry.getChangeQuotas().getChangesList()));
@@ -270,6 +268,14 @@ final class EntryDecision {
             case LIST -> throw new IllegalArgumentException("command lists cannot be nested");
             case COMMAND_NOT_SET -> throw new IllegalArgumentException("the entry has no command");
         };
+    }
+
+    private static Outcome drop(ClusterImage image, DropQueue command) {
+        UUID topic = IdBytes.id(command.getTopicId());
+        UUID queue = IdBytes.id(command.getQueueId());
+        return command.getDrains()
+                ? QueueChanges.drain(image, topic, queue, command.getKeepsTopic())
+                : QueueChanges.drop(image, topic, queue);
     }
 
     private static Outcome alter(ClusterImage image, AlterTopic command) {

@@ -21,11 +21,13 @@ public final class QueueCodec {
                         switch (queue.state()) {
                             case CREATING -> QueueState.QUEUE_CREATING;
                             case LIVE -> QueueState.QUEUE_LIVE;
+                            case DRAINING -> QueueState.QUEUE_DRAINING;
                             case DELETING -> QueueState.QUEUE_DELETING;
                         })
                 .setAtStart(queue.atStart())
                 .setGroup(queue.group())
                 .setMirrored(queue.mirrored())
+                .setFormerName(queue.formerName())
                 .setMaxLeases(queue.share().maxLeases())
                 .setReadsUncommitted(queue.share().readsUncommitted())
                 .setStartMillis(queue.share().startMillis())
@@ -58,6 +60,7 @@ public final class QueueCodec {
                 switch (row.getState()) {
                     case QUEUE_CREATING -> QueueEntry.State.CREATING;
                     case QUEUE_LIVE -> QueueEntry.State.LIVE;
+                    case QUEUE_DRAINING -> QueueEntry.State.DRAINING;
                     case QUEUE_DELETING -> QueueEntry.State.DELETING;
                     default -> throw new IllegalArgumentException("unknown queue state: " + row.getStateValue());
                 },
@@ -80,6 +83,7 @@ public final class QueueCodec {
                         row.getDeadLetterTopic()),
                 row.getGroup(),
                 row.getMirrored(),
-                new ShareRules(row.getMaxLeases(), row.getReadsUncommitted(), row.getStartMillis()));
+                new ShareRules(row.getMaxLeases(), row.getReadsUncommitted(), row.getStartMillis()),
+                row.getFormerName());
     }
 }

@@ -14,6 +14,7 @@ import io.millrace.internal.v1.AddPartitions;
 import io.millrace.internal.v1.AlterTopic;
 import io.millrace.internal.v1.CommandList;
 import io.millrace.internal.v1.DeleteTopicIntent;
+import io.millrace.internal.v1.DropQueue;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.MirrorCommand;
 import io.millrace.internal.v1.PutQueue;
@@ -116,6 +117,16 @@ public record TopicEntries(MetadataShard metadata) {
     public ClusterImage putQueue(UUID topic, QueueEntry queue) {
         return metadata.change(MetadataEntry.newBuilder()
                 .setPutQueue(PutQueue.newBuilder().setTopicId(IdBytes.of(topic)).setQueue(QueueCodec.row(queue))));
+    }
+
+    /** Begins the deletion of a queue that may have dead letters. Needs formats 4. */
+    public ClusterImage drainQueue(UUID topic, UUID queue, boolean keepsTopic) {
+        return metadata.change(MetadataEntry.newBuilder()
+                .setDropQueue(DropQueue.newBuilder()
+                        .setTopicId(IdBytes.of(topic))
+                        .setQueueId(IdBytes.of(queue))
+                        .setDrains(true)
+                        .setKeepsTopic(keepsTopic)));
     }
 
     /** Removes a queue. Called once no shard contains data of the queue any more. */

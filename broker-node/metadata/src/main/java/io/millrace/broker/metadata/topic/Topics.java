@@ -39,6 +39,7 @@ import io.millrace.error.FaultException;
 import io.millrace.internal.v1.MirrorCommand;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -124,7 +125,12 @@ public record Topics(
     public record MirrorUpdate(Topic topic, Shape shape) {}
 
     /** A client's request to delete a topic; {@code id}: not null if only the topic with this id may be deleted. */
-    public record Deletion(String name, @Nullable UUID id) {}
+    public record Deletion(String name, @Nullable UUID id, boolean discardsDeadLetters) {
+        /** Creates a deletion that waits for the dead letters of the topic's queues. */
+        public Deletion(String name, @Nullable UUID id) {
+            this(name, id, false);
+        }
+    }
 
     /** A client's request to change the settings of a topic. */
     public record SettingsChange(String name, TopicChanges.Settings settings) {}
@@ -344,12 +350,25 @@ public record Topics(
     }
 
     private List<ItemResult<Topic>> deleteAllowed(Caller caller, List<Deletion> deletions, long deadlineNanos) {
+        Map<UUID, List<QueueDrain>> drains = new HashMap<>();
         List<ItemResult<Topic>> found = ItemResult.each(deletions, deletion -> {
             Topic topic = partitions.anyTopic(caller, deletion.name());
-            return require(deletion.id() == null || topic.id().equals(deletion.id()) ? topic : null, topic.name());
+            Topic wanted =
+                    require(deletion.id() == null || topic.id().equals(deletion.id()) ? topic : null, topic.name());
+            if (!deletion.discardsDeadLetters()) {
+                drains.put(wanted.id(), beginDrains(wanted));
+            }
+            return wanted;
+        });
+        List<ItemResult<Topic>> drained = then(found, topic -> {
+            for (QueueDrain drain : drains.getOrDefault(topic.id(), List.of())) {
+                drain.await(QueueDrain.TOPIC_WAIT, deadlineNanos);
+                drain.requireDrained();
+            }
+            return topic;
         });
         return inBatches(
-                found,
+                drained,
                 deadlineNanos,
                 some -> then(
                         ItemResult.together(
@@ -357,6 +376,13 @@ public record Topics(
                                         some, metadata.topics()::delete, ErrorCode.UNKNOWN_TOPIC, this::isDeleted),
                                 begun -> reconciler.await(begun, deadlineNanos)),
                         topic -> logged("Deleted", topic)));
+    }
+
+    private List<QueueDrain> beginDrains(Topic topic) {
+        return topic.queues().values().stream()
+                .filter(queue -> QueueDrain.isNeeded(metadata.image(), topic, queue))
+                .map(queue -> new QueueDrain(metadata, partitions, commands, nanos, topic, queue).begin(true))
+                .toList();
     }
 
     private boolean isDeleted(Topic topic) {

@@ -47,6 +47,7 @@ final class WorkQueueCommands {
                 && !partitions.stream().allMatch(partition -> partition.write().isMirror())) {
             return WriteRefusals.OUTDATED_LINK;
         }
+        long deadLeft = 0;
         for (Partition partition : partitions) {
             // Open records count as not published yet: a new queue receives them, and a purge leaves them.
             boolean skipsRecords = (command.change() instanceof QueueChange.Attach attach
@@ -60,8 +61,9 @@ final class WorkQueueCommands {
                     skipsRecords ? partition.stableEnd() : partition.logEnd(),
                     time,
                     rows);
+            deadLeft += result instanceof QueueResult.DeadLeft left ? left.records() : 0;
         }
-        return new QueueChanged(result);
+        return new QueueChanged(deadLeft > 0 ? new QueueResult.DeadLeft(deadLeft) : result);
     }
 
     private static List<Partition> partitions(OnQueue command, Rows rows) {
@@ -107,6 +109,8 @@ final class WorkQueueCommands {
             wire.setAttached(attached.created());
         } else if (result instanceof QueueResult.Detached detached) {
             wire.setDetached(detached.existed());
+        } else if (result instanceof QueueResult.DeadLeft left) {
+            wire.setDeadLeft(left.records());
         } else if (result instanceof QueueResult.Redriven redriven) {
             wire.setRedriven(redriven.records());
         } else if (result instanceof QueueResult.Rewound rewound) {
@@ -136,6 +140,7 @@ final class WorkQueueCommands {
         return switch (wire.getResultCase()) {
             case ATTACHED -> new QueueResult.Attached(wire.getAttached());
             case DETACHED -> new QueueResult.Detached(wire.getDetached());
+            case DEAD_LEFT -> new QueueResult.DeadLeft(wire.getDeadLeft());
             case REDRIVEN -> new QueueResult.Redriven(wire.getRedriven());
             case REWOUND ->
                 new QueueResult.Rewound(new QueueChange.Range(

@@ -33,8 +33,16 @@ public sealed interface QueueChange {
         }
     }
 
-    /** Deletes all state of the queue on the partition. Answers {@link QueueResult.Detached}. */
-    record Detach() implements QueueChange {}
+    /**
+     * Deletes all state of the queue on the partition. Answers {@link QueueResult.Detached}.
+     *
+     * @param keepsDead a partition with dead records is unchanged, and answers {@link QueueResult.DeadLeft}; needs formats 4
+     */
+    record Detach(boolean keepsDead) implements QueueChange {
+        public Detach() {
+            this(false);
+        }
+    }
 
     /**
      * Discards all state of the queue on the partition, and starts again at the nearest offset of the log. The leader
@@ -136,11 +144,17 @@ public sealed interface QueueChange {
      * Ends leases. Answers {@link QueueResult.Settled}.
      *
      * @param maxFailures a record with this number of failures is dead; 0: no limit
+     * @param firstRank the {@link QueueRecord#rank} of the first settlement, from which the others count up; needs formats 4. 0: none
      */
-    record Settle(List<Settlement> settlements, int maxFailures, boolean survivesPurge) implements QueueChange {
+    record Settle(List<Settlement> settlements, int maxFailures, boolean survivesPurge, long firstRank)
+            implements QueueChange {
         /** @param survivesPurge a record that was leased during a purge returns as any other; needs formats 3 */
         public Settle {
             settlements = List.copyOf(settlements);
+        }
+
+        public Settle(List<Settlement> settlements, int maxFailures, boolean survivesPurge) {
+            this(settlements, maxFailures, survivesPurge, 0);
         }
 
         public Settle(List<Settlement> settlements, int maxFailures) {

@@ -44,8 +44,8 @@ public final class QueueChangeCodec {
         if (change instanceof QueueChange.Attach attach) {
             out.setAttach(AttachQueue.newBuilder().setAtStart(attach.atStart()));
             attach.offset().ifPresent(out.getAttachBuilder()::setOffset);
-        } else if (change instanceof QueueChange.Detach) {
-            out.setDetach(DetachQueue.getDefaultInstance());
+        } else if (change instanceof QueueChange.Detach detach) {
+            out.setDetach(DetachQueue.newBuilder().setKeepsDead(detach.keepsDead()));
         } else if (change instanceof QueueChange.Reset reset) {
             out.setResetTo(reset.to());
         } else if (change instanceof QueueChange.Import state) {
@@ -72,7 +72,8 @@ public final class QueueChangeCodec {
         } else if (change instanceof QueueChange.Settle settle) {
             SettleRecords.Builder records = SettleRecords.newBuilder()
                     .setMaxFailures(settle.maxFailures())
-                    .setSurvivesPurge(settle.survivesPurge());
+                    .setSurvivesPurge(settle.survivesPurge())
+                    .setFirstRank(settle.firstRank());
             settle.settlements().forEach(one -> records.addSettlements(settlement(one)));
             out.setSettle(records);
         } else if (change instanceof QueueChange.Redrive redrive) {
@@ -209,7 +210,7 @@ public final class QueueChangeCodec {
                         in.getAttach().hasOffset()
                                 ? OptionalLong.of(in.getAttach().getOffset())
                                 : OptionalLong.empty());
-            case DETACH -> new QueueChange.Detach();
+            case DETACH -> new QueueChange.Detach(in.getDetach().getKeepsDead());
             case RESET_TO -> new QueueChange.Reset(in.getResetTo());
             case IMPORT_STATE -> imported(in.getImportState());
             case LEASE ->
@@ -277,7 +278,7 @@ public final class QueueChangeCodec {
             }
             all.add(settlement(kind, one));
         }
-        return new QueueChange.Settle(all, in.getMaxFailures(), in.getSurvivesPurge());
+        return new QueueChange.Settle(all, in.getMaxFailures(), in.getSurvivesPurge(), in.getFirstRank());
     }
 
     private static io.millrace.internal.v1.Settlement settlement(Settlement one) {

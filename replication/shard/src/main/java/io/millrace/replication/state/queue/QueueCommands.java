@@ -33,7 +33,10 @@ public final class QueueCommands {
         if (change instanceof QueueChange.Attach attach) {
             return attach(attach, known, logStart, logEnd, keys, rows);
         }
-        if (change instanceof QueueChange.Detach) {
+        if (change instanceof QueueChange.Detach detach) {
+            if (detach.keepsDead() && known != null && known.counts().dead() > 0) {
+                return new QueueResult.DeadLeft(known.counts().dead());
+            }
             rows.deleteRange(Family.QUEUE, keys.first(), keys.last());
             return new QueueResult.Detached(known != null);
         }
@@ -161,9 +164,10 @@ public final class QueueCommands {
                 outcomes.add(new Outcome(Verdict.DONE, QueueRecord.acked(settlement.from(), 1)));
                 continue;
             }
+            long rank = settle.firstRank() == 0 ? 0 : settle.firstRank() + outcomes.size();
             Outcome outcome = null;
             for (long offset = settlement.from(); offset < settlement.to(); offset++) {
-                Outcome one = settle(settlement, open.find(offset), settle, open);
+                Outcome one = settle(settlement, open.find(offset), settle, rank, open);
                 // The outcome of a range is the worst outcome of its records.
                 outcome = outcome == null || one.verdict().compareTo(outcome.verdict()) > 0 ? one : outcome;
             }
@@ -173,7 +177,7 @@ public final class QueueCommands {
     }
 
     private static Outcome settle(
-            Settlement settlement, QueueRecord record, QueueChange.Settle settle, OpenQueue open) {
+            Settlement settlement, QueueRecord record, QueueChange.Settle settle, long rank, OpenQueue open) {
         Kind kind = settlement.kind();
         if (record.state() == State.ACKED) {
             // The attempt that was acked is not stored any more: a repeated ack succeeds, any other settlement is too
@@ -202,13 +206,14 @@ public final class QueueCommands {
         } else if (!settle.survivesPurge() && open.mark().orders().isPurged(record)) {
             next = QueueRecord.acked(record.offset(), record.attempt());
         } else {
-            next = returned(record, settlement, settle.maxFailures(), open.timeMicros());
+            next = returned(record, settlement, settle.maxFailures(), rank, open.timeMicros());
         }
         open.move(record, next);
         return new Outcome(Verdict.DONE, next);
     }
 
-    private static QueueRecord returned(QueueRecord record, Settlement settlement, int maxFailures, long timeMicros) {
+    private static QueueRecord returned(
+            QueueRecord record, Settlement settlement, int maxFailures, long rank, long timeMicros) {
         int failures = record.failures() + (settlement.kind().isFault() ? 1 : 0);
         boolean isDead = settlement.kind() == Kind.REJECT
                 || (settlement.kind().isFault() && maxFailures > 0 && failures >= maxFailures);
@@ -217,7 +222,7 @@ public final class QueueCommands {
                 isDead ? State.DEAD : State.READY,
                 record.attempt(),
                 failures,
-                isDead ? 0 : timeMicros + settlement.delayMicros(),
+                isDead ? rank : timeMicros + settlement.delayMicros(),
                 settlement.kind(),
                 settlement.reason().isEmpty() ? record.reason() : settlement.reason(),
                 settlement.facts().orElse(record.facts()),

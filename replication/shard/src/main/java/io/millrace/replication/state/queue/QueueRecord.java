@@ -1,6 +1,7 @@
 package io.millrace.replication.state.queue;
 
 import io.millrace.replication.state.queue.QueueChange.Kind;
+import java.util.Comparator;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param attempt how often it was delivered; each lease has its own number
  * @param failures how often it failed or its lease expired
- * @param dueMicros READY: it is not delivered before this shard time
+ * @param dueMicros READY: it is not delivered before this shard time. DEAD: its {@link #rank}
  * @param ended how its last lease ended; null: no lease has ended
  * @param reason the reason that the last worker gave
  * @param facts none for a record that was never returned
@@ -34,6 +35,19 @@ public record QueueRecord(
         return state == State.DEAD && reason.equals(UNREADABLE);
     }
 
+    /** Sorts dead records in the order in which they died. */
+    public static final Comparator<QueueRecord> DEATH_ORDER = Comparator.comparingLong(QueueRecord::changedMicros)
+            .thenComparingLong(QueueRecord::rank)
+            .thenComparingLong(QueueRecord::offset);
+
+    /**
+     * Returns the place of a dead record among those with the same time. Only a record that died by a settlement, while
+     * its queue had a dead-letter exchange, has a rank other than 0.
+     */
+    public long rank() {
+        return isAside() ? dueMicros : 0;
+    }
+
     /** Returns the record with dates in place of shard times. */
     public QueueRecord dated(LongUnaryOperator dates) {
         return new QueueRecord(
@@ -41,7 +55,7 @@ public record QueueRecord(
                 state,
                 attempt,
                 failures,
-                dates.applyAsLong(dueMicros),
+                isAside() ? dueMicros : dates.applyAsLong(dueMicros),
                 ended,
                 reason,
                 facts,
@@ -168,7 +182,7 @@ public record QueueRecord(
                 state == State.LEASED ? State.READY : state,
                 attempt,
                 failures,
-                local.applyAsLong(dueMicros),
+                isAside() ? dueMicros : local.applyAsLong(dueMicros),
                 ended,
                 reason,
                 new RecordFacts(facts.keyHash(), facts.priority(), local.applyAsLong(facts.expiresMicros())),

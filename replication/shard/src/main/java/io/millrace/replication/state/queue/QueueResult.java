@@ -16,6 +16,9 @@ public sealed interface QueueResult {
 
     record Detached(boolean existed) implements QueueResult {}
 
+    /** @param records the dead records that have prevented a detach */
+    record DeadLeft(long records) implements QueueResult {}
+
     /** @param low the mark that was stored */
     record Imported(long low) implements QueueResult {}
 

@@ -167,7 +167,8 @@ class CommandTypesTest {
                                     new RecordFacts(-2L, 6, 7),
                                     8)),
                             77),
-                    new QueueResult.Imported(9)));
+                    new QueueResult.Imported(9)),
+            onQueue(new QueueChange.Detach(true), new QueueResult.DeadLeft(3)));
 
     private record Example<R extends CommandResult>(ShardCommand<R> command, R result) {
         void check(String line) throws IOException {

@@ -1,0 +1,235 @@
+package io.millrace.amqp;
+
+import static io.millrace.amqp.DeadLetterFixture.AT_LEAST_ONCE;
+import static io.millrace.amqp.DeadLetterFixture.PATIENCE;
+import static io.millrace.amqp.DeadLetterFixture.numbers;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.rabbitmq.client.Channel;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.fixture.Shared;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.UniqueName;
+import io.millrace.client.QueueLimits;
+import io.millrace.client.QueueSettings;
+import io.millrace.client.Queues;
+import io.millrace.management.PolicyDefinition;
+import io.millrace.testing.FullStage;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Dead letters reach their target, in order, however their queue ends. */
+@Timeout(240)
+final class QueueEndTest {
+    private static final int COUNT = 1_200;
+
+    enum End {
+        DELETE,
+        OTHER_CHANNEL,
+        EXCLUSIVE,
+        AUTO_DELETE,
+        EXPIRES,
+        PURGE,
+        NATIVE_DELETE,
+        TOPIC_DELETE
+    }
+
+    @ParameterizedTest
+    @EnumSource(End.class)
+    void rejectedMessagesOutliveTheirQueue(End end, @Shared TestBroker broker, @UniqueName String name)
+            throws Exception {
+        try (DeadLetterFixture owner = new DeadLetterFixture(broker, name);
+                DeadLetterFixture reader = new DeadLetterFixture(broker, name)) {
+            reader.bindTarget();
+            Channel other = owner.connection.createChannel();
+            owner.declare(end == End.EXCLUSIVE, end == End.AUTO_DELETE, Map.of());
+            String topic = owner.topic();
+            owner.publish(COUNT);
+            owner.hold(name, COUNT);
+            if (end == End.EXPIRES) {
+                setPolicy(broker, name, Map.of("expires", 1L));
+            }
+            owner.channel.basicNack(0, true, false);
+            switch (end) {
+                case DELETE -> owner.channel.queueDelete(name, false, true);
+                case OTHER_CHANNEL -> other.queueDelete(name);
+                case EXCLUSIVE, EXPIRES -> owner.connection.close();
+                case AUTO_DELETE -> owner.channel.basicCancel(name);
+                case PURGE -> {
+                    owner.channel.queuePurge(name);
+                    owner.channel.queueDelete(name);
+                }
+                case NATIVE_DELETE -> {
+                    owner.channel.close();
+                    owner.client.queues().deleteWithTopic(name, true);
+                }
+                case TOPIC_DELETE -> {
+                    owner.channel.close();
+                    owner.client.admin().deleteTopic(topic);
+                }
+            }
+            assertThat(reader.letters(COUNT, "rejected")).isEqualTo(numbers(COUNT));
+            reader.awaitGone(topic);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"x-max-length, 1, maxlen", "x-message-ttl, 0, expired", "x-delivery-limit, 0, delivery_limit"})
+    @FullStage
+    void messagesBeyondALimitOutliveTheirQueue(
+            String argument, int value, String reason, @Shared TestBroker broker, @UniqueName String name)
+            throws Exception {
+        try (DeadLetterFixture rig = new DeadLetterFixture(broker, name)) {
+            rig.bindTarget();
+            rig.declare(false, false, Map.of(argument, value, "x-queue-type", "quorum"));
+            rig.publish(3 * COUNT);
+            if (reason.equals("delivery_limit")) {
+                rig.hold(name, 3 * COUNT);
+                rig.channel.basicNack(0, true, true);
+            }
+            rig.channel.queueDelete(name);
+            assertThat(rig.letters(3 * COUNT - value, reason)).doesNotHaveDuplicates();
+        }
+    }
+
+    @Test
+    void lettersHaveTheOrderOfTheirRejects(@Shared TestBroker broker, @UniqueName String name) throws Exception {
+        try (DeadLetterFixture rig = new DeadLetterFixture(broker, name)) {
+            rig.bindTarget();
+            rig.declare(false, false, Map.of());
+            rig.publish(COUNT);
+            rig.hold(name, COUNT);
+            List<Integer> order =
+                    numbers(COUNT).stream().map(i -> i * 757 % COUNT).toList();
+            for (int number : order) {
+                rig.channel.basicReject(number + 1L, false);
+            }
+            assertThat(rig.letters(COUNT, "rejected")).isEqualTo(order);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"queue", "both", "topic"})
+    @FullStage
+    void aNativeQueuePassesOnItsLetters(String deleted, @Shared TestBroker broker, @UniqueName String name)
+            throws Exception {
+        try (DeadLetterFixture rig = new DeadLetterFixture(broker, name)) {
+            rig.client.queues().createWithTopic(rig.dead, rig.dead, QueueSettings.DEFAULT);
+            rig.client
+                    .queues()
+                    .createWithTopic(
+                            name,
+                            name,
+                            QueueSettings.DEFAULT
+                                    .withDeadLetterTopic(rig.dead)
+                                    .withLimits(QueueLimits.NONE.withMaxMessages(1)));
+            rig.publish(501);
+            await().atMost(PATIENCE)
+                    .pollInterval(Duration.ofMillis(1))
+                    .until(() -> rig.client
+                                    .queues()
+                                    .describe(name)
+                                    .partitions()
+                                    .get(0)
+                                    .pending()
+                            == 1);
+            switch (deleted) {
+                case "queue" -> rig.client.queues().delete(name, true);
+                case "both" -> rig.client.queues().deleteWithTopic(name, true);
+                default -> rig.client.admin().deleteTopic(name);
+            }
+            await().atMost(PATIENCE)
+                    .until(() -> rig.channel.messageCount(rig.dead) == 500
+                            && rig.queuesOf(name).isEmpty());
+        }
+    }
+
+    static void setPolicy(TestBroker broker, String queue, Map<String, Object> definition) {
+        var unused = broker.broker
+                .core()
+                .namespaces()
+                .policies()
+                .put(
+                        Caller.BROKER,
+                        new PolicyDefinition(
+                                PolicyDefinition.Kind.POLICY, queue, "^" + queue + "$", "queues", 0, definition));
+    }
+
+    @Test
+    void lettersOutliveThePolicyThatHasMadeThem(@Shared TestBroker broker, @UniqueName String name) throws Exception {
+        try (DeadLetterFixture rig = new DeadLetterFixture(broker, name)) {
+            rig.channel.queueDeclare(name, true, false, false, AT_LEAST_ONCE);
+            setPolicy(broker, name, Map.of("dead-letter-exchange", rig.dead));
+            rig.publish(5);
+            rig.hold(name, 5);
+            rig.channel.basicNack(3, true, false);
+            rig.channel.queueDeclarePassive(name);
+            setPolicy(broker, name, Map.of("delivery-limit", 0L));
+            rig.channel.basicReject(4, false);
+            rig.channel.basicReject(5, true);
+            rig.bindTarget();
+            String topic = rig.topic();
+            rig.channel.queueDelete(name);
+            rig.awaitGone(topic);
+            assertThat(rig.channel.messageCount(rig.dead)).isEqualTo(3);
+            assertThat(rig.letters(3, "rejected")).containsExactlyInAnyOrder(0, 1, 2);
+        }
+    }
+
+    @Test
+    @FullStage
+    void lettersWithoutATargetSurviveARestartWhileTheNameIsFree(@TempDir Path directory) throws Exception {
+        String topic;
+        try (AmqpBroker broker = AmqpBroker.start(directory);
+                DeadLetterFixture rig = new DeadLetterFixture(broker.broker(), "work")) {
+            rig.channel.queueDeclare("work", true, false, false, AT_LEAST_ONCE);
+            setPolicy(broker.broker(), "work", Map.of("dead-letter-exchange", rig.dead));
+            topic = rig.topic();
+            rig.publishAndReject(3);
+            rig.channel.queueDelete("work");
+            setPolicy(broker.broker(), "work", Map.of("max-length", 5L));
+            rig.channel.queueDeclare("work", true, false, false, null);
+        }
+        try (AmqpBroker broker = AmqpBroker.start(directory);
+                DeadLetterFixture rig = new DeadLetterFixture(broker.broker(), "work")) {
+            assertThat(rig.queuesOf(topic)).singleElement().asString().startsWith("work.deleted-");
+            rig.bindTarget();
+            assertThat(rig.letters(3, "rejected")).containsExactlyInAnyOrder(0, 1, 2);
+            rig.awaitGone(topic);
+            rig.channel.queueDeclarePassive("work");
+        }
+    }
+
+    @Test
+    @FullStage
+    void onlyForceDiscardsLettersThatNoTargetTakes(@Shared TestBroker broker, @UniqueName String name)
+            throws Exception {
+        try (DeadLetterFixture rig = new DeadLetterFixture(broker, name)) {
+            rig.declare(false, false, AT_LEAST_ONCE);
+            String topic = rig.topic();
+            rig.publishAndReject(3);
+            rig.channel.queueDeclarePassive(name);
+            assertThatThrownBy(() -> rig.client.admin().deleteTopic(topic))
+                    .hasMessageContainingAll("3 dead letter", "--force");
+            String left = rig.queuesOf(topic).get(0);
+            assertThat(rig.client.queues().dead(left, 10)).hasSize(3);
+            assertThat(rig.client.queues().explain(left)).hasSize(1);
+            assertThatThrownBy(() -> rig.client.queues().redrive(left, Queues.Redrive.ALL))
+                    .hasMessageContaining("is deleted");
+            assertThatThrownBy(() -> rig.client.queues().delete(left, false)).hasMessageContaining("3 dead");
+            rig.client.queues().delete(left, true);
+            rig.client.admin().deleteTopic(topic);
+        }
+    }
+}
