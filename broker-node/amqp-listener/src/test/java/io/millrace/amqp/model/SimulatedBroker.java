@@ -69,7 +69,11 @@ final class SimulatedBroker {
                 new RecordLoader(admission, read -> newThread(2_000 * MICROS).execute(read), Runnable::run);
         Time time = Time.of(simulation::instant, simulation::nanos);
         this.dispatch = QueueDispatch.start(
-                partitions, new CoordinatorThread(newThread(300 * MICROS), time, simulation::nanos), shards, loader);
+                partitions,
+                new CoordinatorThread(newThread(300 * MICROS), time, simulation::nanos),
+                shards,
+                loader,
+                cluster.feedMemory());
         this.streams = new WorkStreams(id, partitions, dispatch, loader);
     }
 

@@ -13,6 +13,7 @@ import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.queue.QueueDispatch;
+import io.millrace.broker.queue.state.FeedMemory;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,7 @@ final class SimulatedCluster {
 
     private final Simulation simulation;
     private final long laneBytes;
+    private final FeedMemory.Limits feedMemory;
     private final List<Integer> brokerIds;
     private final List<ModelQueue> queues = new ArrayList<>();
     private final List<SimulatedBroker> brokers = new ArrayList<>();
@@ -35,6 +37,11 @@ final class SimulatedCluster {
         this.simulation = simulation;
         this.formats = firstFormats;
         this.laneBytes = laneBytes;
+        // Without memory for reading ahead, even the short queues of the model are read in parts.
+        this.feedMemory = simulation.chance(30)
+                ? new FeedMemory.Limits(0, 1 << 20, 1, 1 + simulation.below(2))
+                : FeedMemory.Limits.ofHeap(1 << 30);
+        simulation.log("the feeds have", feedMemory);
         this.brokerIds = simulation.chance(70) ? List.of(1, 2) : List.of(1, 2, 3);
         for (ModelQueue.Usage usage : usages) {
             queues.add(ModelQueue.random(simulation, queues.size() + 1, usage, () -> formats));
@@ -74,6 +81,10 @@ final class SimulatedCluster {
                 QuotaSet.EMPTY,
                 BackupState.NONE,
                 ClusterImage.EMPTY.links());
+    }
+
+    FeedMemory.Limits feedMemory() {
+        return feedMemory;
     }
 
     ClusterImage image() {

@@ -86,7 +86,7 @@ final class FeedRequests {
     private void runDue(Collection<Waiter> waiters) {
         for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
             Waiter waiter = each.next();
-            if (!feed.isReordering() && waiter.isDue().getAsBoolean()) {
+            if (!feed.state().changesHead() && waiter.isDue().getAsBoolean()) {
                 each.remove();
                 waiter.task().run();
             }
@@ -108,11 +108,12 @@ final class FeedRequests {
     }
 
     /** Answers the pulls that can get nothing more, and announces ready messages to those that were answered. */
-    void endPulls(List<Worker> workers, boolean isPaused, long now) {
+    void endPulls(List<Worker> workers, FeedState state, long now) {
+        boolean isPaused = queue.settings().paused() || state == FeedState.LEASE_LIMIT;
         boolean hasReady = !isPaused && known.backlog().ready(now) > 0;
         for (Worker worker : workers) {
             if (worker.isPulling() && !worker.awaitsMessages()) {
-                boolean isEmpty = !hasReady && !feed.isReordering() && feed.hasRead(worker.pullEnd());
+                boolean isEmpty = !hasReady && !state.changesHead() && feed.hasRead(worker.pullEnd());
                 if (worker.wanted() == 0 || isPaused || isEmpty) {
                     long unread = counts.logEnd()
                             - Math.max(scan.cursor(), rows.orders().purgedTo());

@@ -15,7 +15,8 @@ record FeedStatus(
         Place place,
         KnownRecords known,
         LogScan scan,
-        boolean isRewinding,
+        boolean hasUnreadRows,
+        boolean isFull,
         String outage) {
     /**
      * @param due when the next record is due; {@link Leases#NEVER}: none is known
@@ -43,7 +44,19 @@ record FeedStatus(
             return "To keep the order, a lone consumer also waits for the messages of disconnected workers. "
                     + leases.explain(now);
         }
-        return reason == QueueReason.ALL_LEASED ? leases.explain(now) : "";
+        return ((reason == QueueReason.ALL_LEASED ? leases.explain(now) : "") + " " + limit(now)).strip();
+    }
+
+    /** Names the limit that holds further messages back, if there is one. */
+    private String limit(long now) {
+        if (known.backlog().out() >= queue.maxLeases()) {
+            return "The partition has reached share.partition.max.record.locks.";
+        }
+        boolean isShort = feed.state() == FeedState.LEASE_LIMIT
+                || (isFull && known.backlog().ready(now) == 0 && hasUnread());
+        return isShort
+                ? "Further messages wait until some of these are complete, because the queue has used up its share of the broker's heap."
+                : "";
     }
 
     private QueueReason reason(long now, long due) {
@@ -54,10 +67,13 @@ record FeedStatus(
         if (!feed.isLoaded()) {
             return QueueReason.BEGINNING;
         }
+        if (feed.state() == FeedState.LEASE_LIMIT) {
+            return QueueReason.ALL_LEASED;
+        }
         if (backlog.ready(now) > 0 || !backlog.index().isEmpty()) {
             return queue.deliverable() == 0 ? QueueReason.WORKERS_BUSY : QueueReason.BEING_DELIVERED;
         }
-        if (hasUnread() && backlog.size() < PartitionFeed.MAX_KNOWN) {
+        if (hasUnread() && !isFull) {
             return QueueReason.BEING_DELIVERED;
         }
         if (backlog.out() > 0) {
@@ -70,14 +86,14 @@ record FeedStatus(
         if (backlog.size() > 0) {
             return QueueReason.KEYS_PARKED;
         }
-        return scan.isAtEnd() && !isRewinding ? QueueReason.ALL_DONE : QueueReason.BEING_DELIVERED;
+        return scan.isAtEnd() && !hasUnreadRows ? QueueReason.ALL_DONE : QueueReason.BEING_DELIVERED;
     }
 
     /** Queries the partition, since the scan is notified of new records later than their publisher. */
     private boolean hasUnread() {
         try {
             PartitionStatus status = place.shard().partition(place.id());
-            return isRewinding || (status != null && scan.cursor() < status.backlogEnd());
+            return hasUnreadRows || (status != null && scan.cursor() < status.backlogEnd());
         } catch (FaultException e) {
             return true; // the shard is unavailable, so the end of its log is unknown
         }

@@ -80,7 +80,7 @@ final class IndexReader {
     }
 
     /** Begins the next read, if one is needed. */
-    void readOn() {
+    void readOn(ReadAhead ahead) {
         if (isReading || isDone()) {
             return;
         }
@@ -92,7 +92,10 @@ final class IndexReader {
             QueueEntry.Settings settings = queue.settings();
             log.load(memory -> read(from, settings, memory), read -> {
                 discard(read);
-                refill(from, read.found());
+                if (queue.hasTtlOf(settings)) {
+                    index.limit(ahead.readyCapacity(queue.nanos()));
+                    refill(from, read.found());
+                }
                 end();
             });
         }

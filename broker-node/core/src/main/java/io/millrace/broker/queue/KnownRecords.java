@@ -2,7 +2,9 @@ package io.millrace.broker.queue;
 
 import io.millrace.broker.queue.source.ShardTime;
 import io.millrace.broker.queue.state.Backlog;
+import io.millrace.broker.queue.state.FeedMemory;
 import io.millrace.broker.queue.state.Job;
+import io.millrace.broker.queue.state.ShrinkingMap;
 import io.millrace.broker.queue.worker.RecentDeliveries;
 import io.millrace.broker.queue.worker.UnackedMessage;
 import io.millrace.broker.queue.worker.Worker;
@@ -10,10 +12,11 @@ import io.millrace.record.LogRecord;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueRecord.State;
 import io.millrace.replication.state.queue.RecordFacts;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +33,9 @@ final class KnownRecords {
     private final RecentDeliveries recent;
 
     /** Has an entry for each record with a row, and for no other. */
-    private final Map<Long, Row> rows = new HashMap<>();
+    private final ShrinkingMap<Row> rows = new ShrinkingMap<>();
+
+    private long reasonChars;
 
     private long lastLeaseNanos;
 
@@ -69,7 +74,7 @@ final class KnownRecords {
     /** Adds a record that has a row, in the state of that row. */
     void add(QueueRecord row) {
         RecordFacts facts = queue.settings().keyed() ? row.facts() : row.facts().withoutKey();
-        rows.put(row.offset(), new Row(row.reason(), row.changedMicros()));
+        putRow(row.offset(), new Row(row.reason(), row.changedMicros()));
         if (row.state() == State.LEASED) {
             Long key = facts.keyHash();
             boolean isFree = key == null || !backlog.isOut(key);
@@ -129,7 +134,7 @@ final class KnownRecords {
     }
 
     boolean hasRow(long offset) {
-        return rows.containsKey(offset);
+        return rows.get(offset) != null;
     }
 
     /** Whether the lease of a record may write a row. */
@@ -139,7 +144,7 @@ final class KnownRecords {
 
     /** Notes that a record now has a row, without a reason so far. */
     void gotRow(long offset) {
-        rows.put(offset, new Row("", 0));
+        putRow(offset, new Row("", 0));
     }
 
     /** Returns the reason of the last settlement; empty: none. */
@@ -168,13 +173,42 @@ final class KnownRecords {
 
     /** Returns a leased record to the waiting ones, in the state of its row. */
     void back(Job job, QueueRecord row) {
-        rows.put(row.offset(), new Row(row.reason(), row.changedMicros()));
+        putRow(row.offset(), new Row(row.reason(), row.changedMicros()));
         backlog.back(job, row.attempt(), row.failures(), shardTime.nanosAt(row.dueMicros()));
     }
 
     /** Removes a waiting record that is not to be delivered any more. The backlog has removed it before. */
     void forgotten(long offset) {
         recent.take(offset);
-        rows.remove(offset);
+        uncount(rows.remove(offset));
+    }
+
+    private void putRow(long offset, Row row) {
+        reasonChars += row.reason().length();
+        uncount(rows.put(offset, row));
+    }
+
+    private void uncount(@Nullable Row row) {
+        reasonChars -= row == null ? 0 : row.reason().length();
+    }
+
+    Stream<Long> rowOffsets() {
+        return rows.keySet().stream();
+    }
+
+    /** Returns a copy of the offsets that have a row or a lease. */
+    Set<Long> rowsAndLeases() {
+        return Stream.concat(
+                        rowOffsets(), leases.stream().map(lease -> lease.job().offset()))
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns the size in the unit of {@link FeedMemory}. */
+    long entries() {
+        return reasonChars * Character.BYTES / FeedMemory.ENTRY_BYTES
+                + backlog.size()
+                + backlog.keys()
+                + backlog.out()
+                + rows.size();
     }
 }

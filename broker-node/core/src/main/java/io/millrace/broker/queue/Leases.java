@@ -2,11 +2,10 @@ package io.millrace.broker.queue;
 
 import com.google.common.collect.LinkedHashMultiset;
 import com.google.common.collect.Multiset;
+import io.millrace.broker.queue.state.ShrinkingMap;
 import io.millrace.broker.queue.worker.Worker;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -18,7 +17,7 @@ final class Leases {
 
     private static final long MIN_SKIP_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final Map<Long, Lease> byOffset = new HashMap<>();
+    private final ShrinkingMap<Lease> byOffset = new ShrinkingMap<>();
 
     /** The known holder of each lease. */
     private final Multiset<Worker> holders = LinkedHashMultiset.create();

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.source.StrictQueues;
+import io.millrace.broker.queue.state.FeedMemory;
 import io.millrace.broker.queue.worker.CacheMemory;
 import io.millrace.broker.queue.worker.DeliveryCounts;
 import io.millrace.broker.queue.worker.QueueReason;
@@ -55,6 +56,7 @@ final class LiveQueue {
     private final DeliveryCounts counts;
     private final Runnable onDeath;
     private final Timer nextCheck;
+    private final Timer nextFollow;
 
     private final Workers workers = new Workers();
     private final Map<Worker, WorkerSession> listeners = new LinkedHashMap<>();
@@ -84,6 +86,7 @@ final class LiveQueue {
             CoordinatorThread thread,
             RecordLoader loader,
             CacheMemory cacheMemory,
+            FeedMemory feedMemory,
             IntPredicate isSuspended,
             Runnable onStall,
             Consumer<LiveQueue> onIdle) {}
@@ -100,6 +103,7 @@ final class LiveQueue {
         this.onDeath = onDeath;
         this.feeds = new QueueFeeds(this, shared);
         this.nextCheck = thread.timer(this::check);
+        this.nextFollow = thread.timer(this::follow);
     }
 
     UUID id() {
@@ -125,6 +129,15 @@ final class LiveQueue {
 
     boolean hasSingleActiveConsumer() {
         return policy.hasSingleActiveConsumer();
+    }
+
+    FeedMemory.Account memory() {
+        return feeds.memory();
+    }
+
+    /** Whether records that were read with some settings have the current time to live. */
+    boolean hasTtlOf(QueueEntry.Settings earlier) {
+        return ExpiryUpdate.ttlOf(earlier) == ExpiryUpdate.ttlOf(settings());
     }
 
     boolean isOfShareGroup() {
@@ -390,12 +403,19 @@ final class LiveQueue {
         return feeds.get(partition) != null;
     }
 
+    /** Whether a partition has no feed for lack of memory. */
+    boolean awaitsFeed(int partition) {
+        return feeds.isWaiting(partition);
+    }
+
     /** Runs a request in the feed of a partition, which is started for it if necessary. */
     <T> CompletableFuture<T> request(int partition, Function<FeedRequests, CompletableFuture<T>> request) {
         openRequests++;
-        follow();
+        if (!feeds.isCurrent(partition)) {
+            follow();
+        }
         scheduleCheck();
-        PartitionFeed feed = feeds.get(partition);
+        PartitionFeed feed = feeds.require(partition);
         CompletableFuture<T> answer = feed == null
                 ? CompletableFuture.failedFuture(feeds.elsewhere(partition).asException())
                 : request.apply(feed.requests());
@@ -488,7 +508,7 @@ final class LiveQueue {
     /** Replaces a feed that closed itself because its state may be wrong. */
     void lost(PartitionFeed feed) {
         feeds.remove(feed);
-        thread.after(TimeUnit.MILLISECONDS.toNanos(200), this::follow);
+        nextFollow.schedule(TimeUnit.MILLISECONDS.toNanos(200));
     }
 
     /** Schedules the check of all partitions, once a second while the queue is active: see {@link PartitionFeed#check}. */
@@ -498,6 +518,7 @@ final class LiveQueue {
 
     private void check() {
         if (isTended()) {
+            feeds.rotate();
             follow();
             feeds.check();
             scheduleCheck();

@@ -36,7 +36,7 @@ final class LogScan {
     private final LogTail tail = new LogTail();
 
     /** Keys with a record that another leader may have delivered; empty once all such records are read. */
-    private final Set<Long> metKeys = new HashSet<>();
+    private Set<Long> metKeys = new HashSet<>();
 
     /** The next offset to read. */
     private long cursor;
@@ -120,30 +120,43 @@ final class LogScan {
         return wanted.to() <= cursor || wanted.offset() >= startHorizon;
     }
 
-    void readOn() {
+    /** Begins the next read. Records beyond the feed's memory are left for a later one. */
+    void readOn(ReadAhead ahead) {
         tail.begin();
         long from = cursor;
         QueueEntry.Settings settings = queue.settings();
-        log.load(memory -> source.next(from, settings, memory), this::found);
+        int limit = ahead.isIndexed() || isCatchingUp() ? Integer.MAX_VALUE : ahead.room(queue.nanos());
+        log.load(memory -> source.next(from, limit, settings, memory), read -> {
+            if (queue.hasTtlOf(settings)) {
+                found(read, ahead);
+            } else {
+                tail.end(false);
+            }
+            onRead.run();
+        });
     }
 
-    private void found(FoundRecords read) {
-        tail.end(read.isLast());
-        read.holes().forEach(notes::hole);
+    private void found(FoundRecords read, ReadAhead ahead) {
         long now = queue.nanos();
         known.backlog().wake(now);
-        boolean isIndexed = queue.isIndexed() || !known.backlog().index().isEmpty();
+        known.backlog().index().limit(ahead.readyCapacity(now));
+        boolean isIndexed = ahead.isIndexed();
+        // Other feeds may have taken memory during the read.
+        int maxSize = isIndexed ? Integer.MAX_VALUE : known.backlog().size() + Math.max(1, ahead.room(now));
+        cursor = read.next();
         read.forEachUnsettled((offset, terms, record) -> {
-            if (found(offset, terms, record, isIndexed, now) && record != null) {
+            if (offset >= catchUpEnd && known.backlog().size() >= maxSize) {
+                cursor = Math.min(cursor, offset);
+            } else if (found(offset, terms, record, isIndexed, now) && record != null) {
                 known.recent().put(record, read.version());
             }
         });
-        cursor = read.next();
+        read.holes().stream().filter(hole -> hole.from() < cursor).forEach(notes::hole);
+        tail.end(read.isLast() && cursor == read.next());
         known.backlog().scanned(cursor);
-        if (!isCatchingUp()) {
-            metKeys.clear();
+        if (!isCatchingUp() && !metKeys.isEmpty()) {
+            metKeys = new HashSet<>();
         }
-        onRead.run();
     }
 
     /** Handles a record, which is null if it cannot be read. False: it is not to be delivered soon. */

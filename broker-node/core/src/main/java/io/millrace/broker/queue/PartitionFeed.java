@@ -1,5 +1,6 @@
 package io.millrace.broker.queue;
 
+import com.google.common.primitives.Ints;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.metadata.routing.Partitions.Place;
@@ -40,22 +41,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Delivers the messages of a queue on one partition, while this broker leads the partition in one tenure. It begins with
- * the state in the rows. Each {@link #turn turn} then does all that can be done at that time. The parts do the work:
+ * the state in the rows. Each {@link #turn turn} then does all that its {@link FeedState} allows. The parts do the work:
  * {@link LogScan} finds records; {@link Dispatcher} assigns them, and {@link Outbox} delivers them; {@link LeaseEnds}
  * ends their leases; {@link QueueWriter} writes the changes. All of it runs on the queues' thread, except reads of the
  * log.
  */
 public final class PartitionFeed {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionFeed.class);
-
-    /**
-     * Maximum number of records in memory, including those that wait for others of their key or for their time. At this
-     * number no more are read.
-     */
-    static final int MAX_KNOWN = 500_000;
-
-    /** A strict queue without an index reads no further ahead, since pulls and counts wait for these reads. */
-    private static final long LOOK_AHEAD_BYTES = 16 << 20;
 
     /** If shard time is further ahead of its estimate, the scheduled turn comes too late. */
     private static final long SKIP_MICROS = TimeUnit.MILLISECONDS.toMicros(100);
@@ -83,6 +75,9 @@ public final class PartitionFeed {
     private final FeedRequests requests;
     private final QueueLimitEnforcer limiting;
     private final RewindReader rewinding;
+    private final ReadAhead ahead;
+    private final ExpiryUpdate expiries;
+    private final CoordinatorThread.Timer nextTurn;
 
     private final Watchdog watchdog = new Watchdog();
     private @Nullable PartitionWatch watch;
@@ -107,8 +102,9 @@ public final class PartitionFeed {
         RecordSource source = new RecordSource(place, queue.id());
         this.log = new FeedLog(place, queue.id(), thread, loader, this::restart);
         this.shardTime = new ShardTime(thread::nanos);
-        this.rows = new RowWatch(place, queue.id(), log);
         this.known = new KnownRecords(queue, shardTime);
+        this.ahead = new ReadAhead(queue, place.id().number(), known, this::otherEntries);
+        this.rows = new RowWatch(place, queue.id(), log, () -> ahead.rowsAtOnce(thread.nanos()), known::rowsAndLeases);
         this.backlog = known.backlog();
         this.leases = known.leases();
         this.later = new DelayedRecords(place, queue.id(), log, this::turn);
@@ -128,6 +124,15 @@ public final class PartitionFeed {
         this.limiting = new QueueLimitEnforcer(
                 queue, place, rows, known, scan, new UnreadHoles(place, log, this::turn), writes::retire);
         this.rewinding = new RewindReader(queue, log, source, thread, this::waitAgain);
+        this.expiries = new ExpiryUpdate(queue, log, source, known, this::turn);
+        this.nextTurn = thread.timer(() -> {
+            wakeNanos = Leases.NEVER;
+            turn();
+        });
+    }
+
+    private int otherEntries() {
+        return later.entries() + rows.reading();
     }
 
     private Dispatcher.Mode mode() {
@@ -160,6 +165,7 @@ public final class PartitionFeed {
                     scan.earlier(place.shard().queues().firstLeases(place.id(), queue.id()));
                     shardTime.heard(((QueueResult.Leased) result).timeMicros());
                     rows.refresh(this::take);
+                    ahead.charge();
                 },
                 fault -> restart(fault.message()));
     }
@@ -181,11 +187,10 @@ public final class PartitionFeed {
         writes.raiseHorizon(mark.horizon());
         rewinding.ordered(mark.orders().again());
         backlog.park(now.parked());
-        for (QueueRecord row : now.returned()) {
-            known.add(row);
-            if (isStrict) {
-                scan.catchUpTo(row.offset()); // it must not overtake earlier records that have no row
-            }
+        backlog.withhold(rows.unreadFrom());
+        now.returned().forEach(known::add);
+        if (isStrict) {
+            scan.catchUpTo(now.lastOffset()); // A row must not overtake earlier records that have none.
         }
         isLive = true;
         watch = place.shard().watch(place.id(), thread.coalesced(this::partitionMoved));
@@ -205,10 +210,13 @@ public final class PartitionFeed {
     void check() {
         if (isLive && !log.isClosed()) {
             rows.look(this::ordered);
-            // A worker's room may have lapsed, another partition may have served a pull, and shard time may have made
-            // up for an outage.
+            // A worker's room may have lapsed, another partition may have served a pull or freed memory, and shard
+            // time may have made up for an outage.
             if (!scan.isAtEnd()
                     || waiting() > 0
+                    || rows.hasUnread()
+                    || rewinding.isOn()
+                    || later.nextMicros() <= shardTime.micros()
                     || queue.workers().all().stream().anyMatch(Worker::isPulling)
                     || shardMicros() - shardTime.micros() > SKIP_MICROS) {
                 turn();
@@ -230,6 +238,7 @@ public final class PartitionFeed {
     }
 
     private void waitAgain(List<QueueRecord> records) {
+        backlog.withhold(rows.unreadFrom());
         known.addMissing(records);
         turn();
     }
@@ -264,8 +273,9 @@ public final class PartitionFeed {
             return;
         }
         shardTime.heard(shardMicros());
-        later.readOn();
+        expiries.readOn();
         takeLater();
+        later.readOn(ahead.delayedCapacity(later.size()));
         long now = thread.nanos();
         known.leases().restartAfterSkip(now, thread.machineNanos(), queue.leaseNanos());
         ends.takeBack(now);
@@ -274,18 +284,32 @@ public final class PartitionFeed {
         }
         limiting.beforeDispatch(now, isReadAhead(now));
         serve(now);
-        boolean isMoreWanted = isMoreWanted(now);
-        boolean isScanWanted = queue.isIndexed() ? !writes.isBehind() : isMoreWanted && !rewinding.isOn();
-        if (scan.canReadOn() && (scan.isCatchingUp() || isScanWanted || appendLease.isUnread(scan.cursor()))) {
-            scan.readOn();
-        }
-        if (!writes.isBehind()) {
-            indexReader.readOn();
-        }
-        if (!scan.isCatchingUp() && isMoreWanted) {
-            rewinding.goOn();
-        }
+        readOn(now);
+        ahead.charge();
         wakeUp(now);
+    }
+
+    /** Begins the reads that are needed. Unread rows go first, since later records wait for them. */
+    private void readOn(long now) {
+        if (awaitsRows(now)) {
+            rows.readOn(known::hasRow, this::waitAgain);
+        }
+        boolean mayRead = !writes.isBehind() && !rows.hasUnread();
+        boolean isMoreWanted = isMoreWanted(now) && !ahead.isFull(now);
+        boolean isScanWanted = ahead.isIndexed() ? mayRead : isMoreWanted && !rewinding.isOn();
+        if (scan.canReadOn() && (scan.isCatchingUp() || isScanWanted || appendLease.isUnread(scan.cursor()))) {
+            scan.readOn(ahead);
+        }
+        if (mayRead) {
+            indexReader.readOn(ahead);
+        }
+        if (rewinding.isOn() && !scan.isCatchingUp() && isDueWanted(now)) {
+            rewinding.goOn(ahead.room(now));
+        }
+    }
+
+    private boolean awaitsRows(long now) {
+        return rows.hasUnread() && ahead.admitsRows(rows.unreadFrom(), now);
     }
 
     /** Moves delayed records to the backlog when they are due, or expire before, as long as more records are wanted. */
@@ -299,7 +323,7 @@ public final class PartitionFeed {
     }
 
     private @Nullable QueueRecord nextLater(long micros) {
-        return later.nextMicros() <= micros && isMoreWanted(thread.nanos()) ? later.poll(micros) : null;
+        return later.nextMicros() <= micros && isDueWanted(thread.nanos()) ? later.poll(micros) : null;
     }
 
     /**
@@ -307,18 +331,20 @@ public final class PartitionFeed {
      */
     private long nextLaterNanos(long now) {
         long micros = later.nextMicros();
-        return micros == Long.MAX_VALUE || !isMoreWanted(now) ? Leases.NEVER : shardTime.nanosAt(micros);
+        return micros == Long.MAX_VALUE || !isDueWanted(now) ? Leases.NEVER : shardTime.nanosAt(micros);
     }
 
-    /** Whether enough records are in memory for the queue's look-ahead and for the workers. */
+    /** Whether no more records are read for now, though there may be more. */
     private boolean isReadAhead(long now) {
-        int lookAhead = queue.policy().lookAhead();
-        return backlog.ready(now) >= Math.max(lookAhead, Math.min(Dispatcher.MOST, queue.wanted()))
-                || (isStrict && !queue.isIndexed() && backlog.readyBytes() >= LOOK_AHEAD_BYTES);
+        return rows.hasUnread() ? !awaitsRows(now) : ahead.isDone(now);
     }
 
     private boolean isMoreWanted(long now) {
-        return queue.isTended() && !isReadAhead(now) && !writes.isBehind() && backlog.size() < MAX_KNOWN;
+        return !ahead.hasEnough(now) && !rows.hasUnread() && !writes.isBehind() && queue.isTended();
+    }
+
+    private boolean isDueWanted(long now) {
+        return isMoreWanted(now) && ahead.admitsDue(now);
     }
 
     private void wakeUp(long now) {
@@ -329,15 +355,46 @@ public final class PartitionFeed {
 
     /** Schedules a turn, unless an earlier one is scheduled. */
     void turnAt(long next) {
-        if (next != Leases.NEVER && (wakeNanos == Leases.NEVER || next - wakeNanos < 0)) {
+        if (next != Leases.NEVER && !log.isClosed() && (wakeNanos == Leases.NEVER || next - wakeNanos < 0)) {
             wakeNanos = next;
-            thread.after(next - thread.nanos(), () -> {
-                if (wakeNanos == next) {
-                    wakeNanos = Leases.NEVER;
-                }
-                turn();
-            });
+            nextTurn.reschedule(next - thread.nanos());
         }
+    }
+
+    // ---- state
+
+    FeedState state() {
+        if (log.isClosed()) {
+            return FeedState.CLOSED;
+        }
+        if (!isLive || (isStrict && scan.isCatchingUp())) {
+            return FeedState.LOADING;
+        }
+        if (requests.isPurging()) {
+            return FeedState.PURGING;
+        }
+        // A message that returns to a strict queue keeps its place.
+        if (outbox.isRereading() || expiries.isRunning() || (isStrict && writes.hasUncommittedReturn())) {
+            return FeedState.REORDERING;
+        }
+        if (queue.settings().paused()) {
+            return FeedState.PAUSED;
+        }
+        if (queue.isSuspended(place.shard().id())) {
+            return suspensions.isEmpty() || awaitsLeases() ? FeedState.SUSPENDED : FeedState.HANDING_OVER;
+        }
+        if (ahead.leaseRoom() <= 0) {
+            return FeedState.LEASE_LIMIT;
+        }
+        return awaitsLeases() ? FeedState.LEASING : FeedState.DISPATCHING;
+    }
+
+    /** Only a strict queue has several leases in flight. Others collect credit meanwhile, for larger deliveries. */
+    private boolean awaitsLeases() {
+        return appendLease.isLate(scan.cursor())
+                || bodies.isLoading()
+                || !writes.hasRoom()
+                || (!isStrict && !outbox.isEmpty());
     }
 
     // ---- delivery
@@ -348,53 +405,39 @@ public final class PartitionFeed {
             isAnnounced = true;
             thread.run(queue::resumeListeners);
         }
-        if (!awaitsAppend() || appendLease.isLate(scan.cursor())) {
+        if (appendCredit(now) == 0 || appendLease.isLate(scan.cursor())) {
             appendLease.withdraw();
         }
         if (isLoaded() && !bodies.isLoading() && !appendLease.isOpen(scan.cursor())) {
             requests.startPurge();
         }
         requests.startPulls();
-        if (mayDispatch()) {
+        if (state().dispatches()) {
             dispatch(now);
         }
         limiting.afterDispatch(now);
         if (queue.servesListenersFrom(this)) {
-            requests.endPulls(queue.workers().all(), queue.settings().paused(), now);
+            requests.endPulls(queue.workers().all(), state(), now);
         }
         requests.answerCounts();
-        if (awaitsAppend() && scan.isAtEnd()) {
-            appendLease.request(scan.cursor(), queue.workers().wantedByListeners(), writes.horizon());
+        int credit = appendCredit(now);
+        if (credit > 0 && scan.isAtEnd()) {
+            appendLease.request(scan.cursor(), credit, writes.horizon());
         } else if (!appendLease.isOpen(scan.cursor())) {
             endSuspensions();
         }
     }
 
-    /** Whether the next record would be dispatched as soon as it is appended. */
-    private boolean awaitsAppend() {
-        return isStrict
-                && waiting() == 0
-                && isLoaded()
-                && !queue.isIndexed()
-                && !queue.settings().paused()
-                && !queue.isSuspended(place.shard().id())
-                && !isReordering()
-                && queue.workers().wantedByListeners() > 0;
-    }
-
-    /** Only a strict queue has several leases in flight. Others collect credit meanwhile, for larger deliveries. */
-    private boolean mayDispatch() {
-        return !queue.settings().paused()
-                && (!queue.isSuspended(place.shard().id()) || !suspensions.isEmpty())
-                && !appendLease.isLate(scan.cursor())
-                && !isReordering()
-                && !bodies.isLoading()
-                && writes.hasRoom()
-                && (isStrict ? isLoaded() : outbox.isEmpty());
+    /** Returns how many records would be dispatched as soon as they are appended. */
+    private int appendCredit(long now) {
+        if (!isStrict || ahead.isIndexed() || waiting() > 0 || rows.hasUnread() || !state().leasesAppends()) {
+            return 0;
+        }
+        return Ints.min(queue.workers().wantedByListeners(), ahead.room(now), ahead.leaseRoom());
     }
 
     private void dispatch(long now) {
-        Dispatcher.Round round = dispatcher.assign(place.id().number(), queue.maxLeases() - backlog.out(), now);
+        Dispatcher.Round round = dispatcher.assign(place.id().number(), ahead.leaseRoom(), now);
         if (round.needsSizes()) {
             bodies.measureNext(Math.max(1, Math.min(Dispatcher.MAX_ROWS, queue.wanted())), now);
         }
@@ -418,22 +461,18 @@ public final class PartitionFeed {
         return isLive && !scan.isCatchingUp();
     }
 
-    /** Whether the head of the queue is about to change. A message that returns to a strict queue keeps its place. */
-    boolean isReordering() {
-        return requests.isPurging() || outbox.isRereading() || (isStrict && writes.hasUncommittedReturn());
-    }
-
     /** Whether the records below an offset are read, as far as they decide what is delivered next. */
     boolean hasRead(long end) {
-        if (queue.isIndexed()) {
-            return isLoaded() && scan.cursor() >= end && indexReader.isDone() && !later.isReading();
+        boolean isAllRead = scan.cursor() >= end && !rows.hasUnread();
+        if (ahead.isIndexed()) {
+            return isLoaded() && isAllRead && indexReader.isDone() && !later.isReading();
         }
-        return isLoaded() && (scan.cursor() >= end || isReadAhead(thread.nanos()) || backlog.size() >= MAX_KNOWN);
+        return isLoaded() && (isAllRead || isReadAhead(thread.nanos()));
     }
 
-    /** Returns the number of waiting records among those that are read. */
+    /** Returns the number of waiting records among those that the scan has passed. */
     long waiting() {
-        return backlog.index().count() + backlog.size() - backlog.out();
+        return backlog.index().count() + backlog.size() - backlog.out() + rows.unread();
     }
 
     /** See {@link DelayedRecords#dueCount}. */
@@ -498,6 +537,7 @@ public final class PartitionFeed {
         boolean couldServe = isLive
                 && !log.isClosed()
                 && !queue.settings().paused()
+                && ahead.leaseRoom() > 0
                 && queue.workers().wanted(place.id().number()) > 0
                 && queue.deliverable() == queue.wanted() // waiting for memory is no fault of the queue
                 && backlog.isHeadKnown()
@@ -508,7 +548,15 @@ public final class PartitionFeed {
     /** Returns why nothing is delivered, as far as this partition knows. */
     QueueReason.Standing explain() {
         long now = thread.nanos();
-        return new FeedStatus(this, queue, place, known, scan, rewinding.isOn(), log.outage())
+        return new FeedStatus(
+                        this,
+                        queue,
+                        place,
+                        known,
+                        scan,
+                        rewinding.isOn() || rows.hasUnread(),
+                        ahead.isFull(now),
+                        log.outage())
                 .explain(now, Leases.sooner(backlog.nextDueNanos(), nextLaterNanos(now)), later.size());
     }
 
@@ -523,7 +571,7 @@ public final class PartitionFeed {
                 && (!isLive
                         || backlog.nextExpiryNanos() != Leases.NEVER
                         || writes.hasUncommittedDiscard()
-                        || (!scan.isAtEnd() && !isReadAhead(thread.nanos()) && backlog.size() < MAX_KNOWN));
+                        || ((!scan.isAtEnd() || rows.hasUnread()) && !isReadAhead(thread.nanos())));
     }
 
     /** Whether the feed can end without loss: it holds no leases, and has read all records that may be leased. */
@@ -550,6 +598,8 @@ public final class PartitionFeed {
 
     void close() {
         log.close();
+        nextTurn.cancel();
+        ahead.close();
         appendLease.withdraw();
         endSuspensions();
         bodies.close();

@@ -23,6 +23,7 @@ import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.source.RowCounts;
 import io.millrace.broker.queue.source.StrictQueues;
+import io.millrace.broker.queue.state.FeedMemory;
 import io.millrace.broker.queue.worker.CacheMemory;
 import io.millrace.broker.queue.worker.DeliveryCounts;
 import io.millrace.broker.queue.worker.QueueReason;
@@ -86,7 +87,8 @@ public final class QueueDispatch {
     private TopicSet seen = TopicSet.EMPTY;
     private List<Leader> leaders = List.of();
 
-    private QueueDispatch(Partitions partitions, CoordinatorThread thread, RecordLoader loader) {
+    private QueueDispatch(
+            Partitions partitions, CoordinatorThread thread, RecordLoader loader, FeedMemory.Limits memory) {
         this.partitions = partitions;
         this.thread = thread;
         this.loader = loader;
@@ -95,6 +97,7 @@ public final class QueueDispatch {
                 thread,
                 loader,
                 new CacheMemory(loader.admission()),
+                new FeedMemory(memory),
                 suspended::contains,
                 stalls::increment,
                 this::forget);
@@ -107,8 +110,12 @@ public final class QueueDispatch {
      * @param loader runs reads of the log
      */
     public static QueueDispatch start(
-            Partitions partitions, CoordinatorThread thread, LocalShards shards, RecordLoader loader) {
-        QueueDispatch dispatch = new QueueDispatch(partitions, thread, loader);
+            Partitions partitions,
+            CoordinatorThread thread,
+            LocalShards shards,
+            RecordLoader loader,
+            FeedMemory.Limits memory) {
+        QueueDispatch dispatch = new QueueDispatch(partitions, thread, loader, memory);
         Coordinator callbacks = new Coordinator() {
             @Override
             public void refresh() {
@@ -262,7 +269,9 @@ public final class QueueDispatch {
 
     private CompletableFuture<QueueStats> count(Place place, QueueEntry entry) {
         LiveQueue known = live.get(entry.id());
-        if (known != null && (known.isTended() || known.hasFeed(place.id().number()))) {
+        if (known != null
+                && !known.awaitsFeed(place.id().number())
+                && (known.isTended() || known.hasFeed(place.id().number()))) {
             return known.request(place.id().number(), FeedRequests::count);
         }
         boolean keepsLeased = StrictQueues.areOn(place.topic()) && StrictQueues.keepLeasedInPurge(partitions.image());
@@ -275,6 +284,7 @@ public final class QueueDispatch {
             LiveQueue known = live.get(queue);
             // A rewrite removes the feed and disconnects listeners, which keep their leases and come back.
             return known != null
+                            && !known.awaitsFeed(place.id().number())
                             && (!known.workers().all().isEmpty()
                                     || known.hasFeed(place.id().number()))
                     ? known.request(place.id().number(), FeedRequests::unacked)

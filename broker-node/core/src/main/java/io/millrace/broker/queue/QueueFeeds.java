@@ -6,6 +6,7 @@ import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.queue.state.FeedMemory;
 import io.millrace.broker.queue.worker.Settled;
 import io.millrace.broker.queue.worker.Settling;
 import io.millrace.broker.queue.worker.Worker;
@@ -15,25 +16,41 @@ import io.millrace.error.FaultException;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a {@link PartitionFeed} for each partition of a queue that this broker leads. Used on the queues' thread. */
+/**
+ * Keeps a {@link PartitionFeed} for each partition of a queue that this broker leads. If the broker's memory does not allow
+ * that many, the partitions take turns. Used on the queues' thread.
+ */
 final class QueueFeeds {
     private static final Logger LOG = LoggerFactory.getLogger(QueueFeeds.class);
+
+    /** While partitions wait, one in this many feeds is replaced each second. */
+    private static final int ROTATION = 16;
 
     private final LiveQueue queue;
     private final LiveQueue.Shared shared;
     private final Partitions partitions;
     private final CoordinatorThread thread;
-    private final Map<Integer, PartitionFeed> feeds = new HashMap<>();
+    private final FeedMemory.Account memory;
+
+    /** The oldest feed is the first. */
+    private final Map<Integer, PartitionFeed> feeds = new LinkedHashMap<>();
+
+    /** The partitions that wait for a feed. */
+    private final BitSet waiting = new BitSet();
+
+    private int nextWaiting;
+    private boolean hasWarned;
     private List<Integer> leaders = List.of();
     private int firstFeed;
 
@@ -42,6 +59,38 @@ final class QueueFeeds {
         this.shared = shared;
         this.partitions = shared.partitions();
         this.thread = shared.thread();
+        this.memory = shared.feedMemory().newAccount();
+    }
+
+    FeedMemory.Account memory() {
+        return memory;
+    }
+
+    boolean isWaiting(int partition) {
+        return partition >= 0 && waiting.get(partition);
+    }
+
+    /** Whether a partition has a feed that {@link #follow} would keep. */
+    boolean isCurrent(int partition) {
+        PartitionFeed feed = feeds.get(partition);
+        return feed != null && isCurrent(feed, termOf(place(partition)));
+    }
+
+    private static boolean isCurrent(PartitionFeed feed, @Nullable LeaderTerm term) {
+        return feed.tenure().term().equals(term) && !feed.tenure().wasFenced();
+    }
+
+    private static @Nullable LeaderTerm termOf(@Nullable Place place) {
+        return place == null ? null : LeaderTerm.of(place.shard());
+    }
+
+    /** As {@link #get}, but a partition that waits for a feed gets it at once. */
+    @Nullable
+    PartitionFeed require(int partition) {
+        if (isWaiting(partition)) {
+            start(partition);
+        }
+        return feeds.get(partition);
     }
 
     @Nullable
@@ -55,11 +104,17 @@ final class QueueFeeds {
     }
 
     void turn() {
-        // Begin with a different partition each time, since a busy one may use up the credit.
+        // A busy partition may use up the credit, so the next turn begins after the last one that got some.
         List<PartitionFeed> all = List.copyOf(feeds.values());
-        firstFeed++;
+        int first = firstFeed;
         for (int i = 0; i < all.size(); i++) {
-            all.get(Math.floorMod(firstFeed + i, all.size())).turn();
+            int at = (first + i) % all.size();
+            PartitionFeed feed = all.get(at);
+            boolean wasLeasing = feed.isLeasing();
+            feed.turn();
+            if (!wasLeasing && feed.isLeasing()) {
+                firstFeed = at + 1;
+            }
         }
     }
 
@@ -87,7 +142,7 @@ final class QueueFeeds {
                     answer.accept(List.of(results));
                 }
             };
-            PartitionFeed feed = feeds.get(partition);
+            PartitionFeed feed = require(partition);
             if (feed == null) {
                 Fault fault = elsewhere(partition);
                 some.accept(places.stream().map(any -> Settled.failed(fault)).toList());
@@ -114,31 +169,84 @@ final class QueueFeeds {
             return false;
         }
         boolean isMoved = false;
+        boolean isTended = queue.isTended();
         for (int number = 0; number < known.partitions().size(); number++) {
-            Place place = place(known, number);
-            LeaderTerm term = place == null ? null : LeaderTerm.of(place.shard());
+            LeaderTerm term = termOf(place(known, number));
             PartitionFeed feed = feeds.get(number);
-            if (feed != null
-                    && (!feed.tenure().term().equals(term) || feed.tenure().wasFenced())) {
+            if (feed != null && !isCurrent(feed, term)) {
                 feed.close();
                 remove(feed);
                 feed = null;
                 isMoved = true;
+                isTended = queue.isTended();
             }
-            if (feed == null && place != null && term != null && queue.isTended()) {
-                PartitionFeed fresh =
-                        new PartitionFeed(queue, place, Tenure.of(term, place.id()), thread, shared.loader());
-                feeds.put(number, fresh);
-                fresh.begin();
-                isMoved = true;
-            }
+            boolean isNeeded = feed == null && term != null && isTended;
+            isMoved |= isNeeded && !waiting.get(number);
+            waiting.set(number, isNeeded);
         }
+        startWaiting();
         List<Integer> now = known.shards().stream()
                 .map(shard -> partitions.leader(shard).broker())
                 .toList();
         isMoved |= !now.equals(leaders);
         leaders = now;
         return isMoved;
+    }
+
+    private void startWaiting() {
+        account();
+        var unused = require(0); // The streams of listeners belong to this feed.
+        while (!waiting.isEmpty() && memory.admitsFeed()) {
+            int next = waiting.nextSetBit(nextWaiting);
+            nextWaiting = next + 1;
+            if (next >= 0) {
+                start(next);
+            }
+        }
+        if (!waiting.isEmpty() && !hasWarned) {
+            hasWarned = true;
+            LOG.warn(
+                    "The partitions of {} take turns, which delays messages: the heap is too small for the partitions of all active queues and share groups. Raise MILLRACE_HEAP, or add brokers.",
+                    queue.resource());
+        }
+    }
+
+    private void start(int partition) {
+        waiting.clear(partition);
+        Place place = place(partition);
+        LeaderTerm term = termOf(place);
+        if (place != null && term != null) {
+            PartitionFeed fresh = new PartitionFeed(queue, place, Tenure.of(term, place.id()), thread, shared.loader());
+            feeds.put(partition, fresh);
+            fresh.begin();
+        }
+        account();
+    }
+
+    private void account() {
+        memory.feeds(feeds.size());
+        memory.partitions(feeds.size() + waiting.cardinality());
+    }
+
+    /** Ends the oldest feeds without leases, in favor of the partitions that wait. To be called once a second. */
+    void rotate() {
+        int surplus = Math.max(0, feeds.size() - memory.maxFeeds())
+                + Math.min(waiting.cardinality(), 1 + feeds.size() / ROTATION);
+        List<Integer> oldest = feeds.entrySet().stream()
+                .filter(one -> one.getKey() != 0 && one.getValue().isIdle())
+                .limit(surplus)
+                .map(Map.Entry::getKey)
+                .toList();
+        for (int partition : oldest) {
+            Objects.requireNonNull(feeds.remove(partition)).rest();
+            waiting.set(partition);
+        }
+        account();
+    }
+
+    private @Nullable Place place(int number) {
+        Topic known = partitions.image().topic(queue.topic());
+        return known == null ? null : place(known, number);
     }
 
     private @Nullable Place place(Topic known, int number) {
@@ -154,6 +262,7 @@ final class QueueFeeds {
     void remove(PartitionFeed closed) {
         boolean hadListeners = queue.servesListenersFrom(closed);
         feeds.values().remove(closed);
+        account();
         if (hadListeners) {
             queue.endListeners();
         }
@@ -182,10 +291,14 @@ final class QueueFeeds {
                 feeds.remove(one.getKey());
             }
         });
+        waiting.clear();
+        account();
     }
 
     void close() {
         feeds.values().forEach(PartitionFeed::close);
         feeds.clear();
+        waiting.clear();
+        account();
     }
 }

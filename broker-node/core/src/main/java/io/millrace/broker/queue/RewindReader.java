@@ -61,25 +61,24 @@ final class RewindReader {
         return !left.isEmpty();
     }
 
-    /** Returns the next records to the queue, unless a batch is in progress. */
-    void goOn() {
+    /** Returns up to a number of records to the queue, unless a batch is in progress. */
+    void goOn(int limit) {
         if (isBusy || left.isEmpty()) {
             return;
         }
         isBusy = true;
         Range open = left;
         QueueEntry.Settings settings = queue.settings();
-        log.load(memory -> source.read(open.from(), settings, memory), read -> write(open, read));
+        log.load(
+                memory -> source.read(open.from(), Math.min(limit, MAX_AT_ONCE), settings, memory),
+                read -> write(open, read));
     }
 
     private void write(Range open, FoundRecords read) {
         List<Delayed> some = new ArrayList<>();
         long to = read.next() > open.from() ? read.next() : open.to();
         for (LogRecord record : read.records()) {
-            if (some.size() == MAX_AT_ONCE) {
-                to = record.offset();
-                break;
-            }
+
             MessageTerms terms = read.terms().get(some.size());
             some.add(new Delayed(record.offset(), terms.dueMicros(), terms.facts()));
         }

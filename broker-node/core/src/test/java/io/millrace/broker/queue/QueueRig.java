@@ -24,6 +24,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.queue.state.FeedMemory;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.QueueReason;
@@ -127,6 +128,16 @@ final class QueueRig implements AutoCloseable {
             QueueEntry.Settings settings,
             Hook hook,
             Map<String, String> foreignConfig) {
+        this(directory, partitions, settings, hook, foreignConfig, FeedMemory.Limits.ofHeap(1 << 30));
+    }
+
+    QueueRig(
+            Path directory,
+            int partitions,
+            QueueEntry.Settings settings,
+            Hook hook,
+            Map<String, String> foreignConfig,
+            FeedMemory.Limits memory) {
         MemoryPartitionIndex index = new MemoryPartitionIndex();
         shardLog = ShardLogs.open(
                 directory.resolve("shard"),
@@ -150,7 +161,8 @@ final class QueueRig implements AutoCloseable {
                 known,
                 new CoordinatorThread(thread, Time.system(), this::nanos),
                 shards,
-                new RecordLoader(admission, this::read, Runnable::run));
+                new RecordLoader(admission, this::read, Runnable::run),
+                memory);
     }
 
     /**
@@ -262,6 +274,11 @@ final class QueueRig implements AutoCloseable {
                     new NewBatch(new PartitionId(TOPIC, 0), batch, NewBatch.ANY_END).mirrored(1),
                     nanos() + TimeUnit.SECONDS.toNanos(60)));
         }
+    }
+
+    /** Applies an operator's order to the first partition. */
+    void order(QueueChange change) {
+        write(new ShardCommand.OnQueue(new PartitionId(TOPIC, 0), queue, change));
     }
 
     /** Gives up what waits in a partition. */

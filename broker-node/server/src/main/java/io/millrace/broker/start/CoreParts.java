@@ -47,6 +47,7 @@ import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.queue.admin.QueueDeclares;
 import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.queue.state.FeedMemory;
 import io.millrace.broker.quota.QuotaAdmin;
 import io.millrace.broker.quota.QuotaManager;
 import io.millrace.broker.reassign.Imports;
@@ -133,7 +134,11 @@ public record CoreParts(
                 environment.time().awaited(readers),
                 environment.time().awaited(storage));
         QueueDispatch dispatch = QueueDispatch.start(
-                partitions, new CoordinatorThread(queueThread, environment.time(), nanos), localShards, loader);
+                partitions,
+                new CoordinatorThread(queueThread, environment.time(), nanos),
+                localShards,
+                loader,
+                FeedMemory.Limits.ofHeap(host.config().machine().heapBytes()));
         PartitionReconciler reconciler = new PartitionReconciler(
                 shared,
                 partitions,

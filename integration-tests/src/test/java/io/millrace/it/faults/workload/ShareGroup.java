@@ -23,8 +23,15 @@ public final class ShareGroup extends Activity {
     private final FlightTopic topic;
     private final Set<Flight> accepted = ConcurrentHashMap.newKeySet();
 
-    /** The delivery count with which the accept of each record was confirmed. */
-    private final Map<Flight, Short> confirmed = new ConcurrentHashMap<>();
+    private final Map<Flight, Confirmation> confirmed = new ConcurrentHashMap<>();
+
+    /** The delivery count with which the accept of a record was confirmed, and when. */
+    private record Confirmation(short delivery, long nanos) {
+        /** A new leader repeats a delivery count at once, so a fetch that began earlier may still bring that count. */
+        int highestLateDelivery(long fetchNanos) {
+            return nanos - fetchNanos > 0 ? delivery : delivery - 1;
+        }
+    }
 
     public ShareGroup(Round round, long seed) {
         super("share-group", round, seed);
@@ -51,11 +58,16 @@ public final class ShareGroup extends Activity {
         try (var consumer =
                 new KafkaShareConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
             consumer.subscribe(List.of(topic.name()));
+            long previousPollNanos = System.nanoTime();
             while (running.getAsBoolean()) {
-                Map<Integer, Map<Flight, Short>> accepts = poll(consumer);
+                long pollNanos = System.nanoTime();
+                Map<Integer, Map<Flight, Short>> accepts = poll(consumer, previousPollNanos);
+                previousPollNanos = pollNanos;
                 consumer.commitSync(Duration.ofSeconds(10)).forEach((partition, error) -> {
                     if (error.isEmpty()) {
-                        confirmed.putAll(accepts.getOrDefault(partition.partition(), Map.of()));
+                        accepts.getOrDefault(partition.partition(), Map.of())
+                                .forEach((flight, delivery) ->
+                                        confirmed.put(flight, new Confirmation(delivery, System.nanoTime())));
                     }
                 });
             }
@@ -63,15 +75,16 @@ public final class ShareGroup extends Activity {
     }
 
     /** Acknowledges the next records, and returns the accepted ones by partition. */
-    private Map<Integer, Map<Flight, Short>> poll(KafkaShareConsumer<byte[], byte[]> consumer) {
+    private Map<Integer, Map<Flight, Short>> poll(KafkaShareConsumer<byte[], byte[]> consumer, long fetchNanos) {
         Map<Integer, Map<Flight, Short>> accepts = new HashMap<>();
         for (var record : consumer.poll(KafkaClients.POLL)) {
             Flight flight = Flight.parse(record.value());
             short delivery = record.deliveryCount().orElseThrow();
             // An earlier delivery can arrive late, after its lock has expired.
-            assertThat(delivery)
+            Confirmation accept = confirmed.get(flight);
+            assertThat((int) delivery)
                     .as("a delivery of %s after its accept", flight)
-                    .isLessThan(confirmed.getOrDefault(flight, Short.MAX_VALUE));
+                    .isLessThanOrEqualTo(accept == null ? Short.MAX_VALUE : accept.highestLateDelivery(fetchNanos));
             if (random.nextInt(20) == 0) {
                 consumer.acknowledge(record, AcknowledgeType.RELEASE);
             } else {

@@ -122,13 +122,12 @@ public record QueueReads(Source source, LeaseTimes leaseTimes) {
         return list(partition, limit, (rows, handle, visitor) -> QueueRows.goingOn(rows, handle, queue, from, visitor));
     }
 
-    /** As {@link #goingOn}, without the records of {@link #later}: there may be millions of those. */
-    public List<QueueRecord> atHand(PartitionId partition, UUID queue) {
-        return list(
-                partition,
-                Integer.MAX_VALUE,
-                (rows, handle, visitor) ->
-                        QueueRows.goingOn(rows, handle, queue, 0, record -> record.isLater() || visitor.test(record)));
+    /** Visits the records of {@link #goingOn} without those of {@link #later}, until the visitor returns false. */
+    public void atHand(PartitionId partition, UUID queue, long from, Predicate<QueueRecord> visitor) {
+        Boolean unused = source.read(partition, (rows, handle) -> {
+            QueueRows.goingOn(rows, handle, queue, from, record -> record.isLater() || visitor.test(record));
+            return true;
+        });
     }
 
     /** Returns delayed records that were never delivered, from a sort key on, in the order of {@link Due}. */

@@ -83,7 +83,10 @@ final class NativeModel {
     /** Returns the smaller number of inputs that the workers and the group have copied. */
     long checkAtRest(List<Long> ofWorkers, List<Long> ofGroup, long position) {
         OffsetRuns settled = input.shard.queues().settled(INPUT, QUEUE, 0, INPUTS);
-        input.shard.queues().atHand(INPUT, QUEUE).forEach(row -> settled.remove(row.offset(), row.offset() + 1));
+        input.shard
+                .queues()
+                .goingOn(INPUT, QUEUE, 0, Integer.MAX_VALUE)
+                .forEach(row -> settled.remove(row.offset(), row.offset() + 1));
         List<Long> acked =
                 LongStream.range(0, INPUTS).filter(settled::contains).boxed().toList();
         TransactionModel.require(
@@ -98,7 +101,7 @@ final class NativeModel {
         if (model.chance(25)) {
             return lastLease;
         }
-        Optional<QueueRecord> returned = input.shard.queues().atHand(INPUT, QUEUE).stream()
+        Optional<QueueRecord> returned = input.shard.queues().goingOn(INPUT, QUEUE, 0, Integer.MAX_VALUE).stream()
                 .filter(row -> row.state() == QueueRecord.State.READY)
                 .findFirst();
         PendingAcks.Ack lease = returned.map(row -> new PendingAcks.Ack(row.offset(), row.attempt() + 1))

@@ -42,14 +42,17 @@ public final class DelayedRecords {
         window.forget();
     }
 
-    public void readOn() {
+    /** Begins the next read, if one is needed, and keeps at most a number of records in memory. */
+    public void readOn(int capacity) {
+        window.limit(capacity);
         if (isReading || !window.isShort()) {
             return;
         }
         isReading = true;
         int begun = period;
         Due from = window.beginRead();
-        log.read(() -> place.shard().queues().later(place.id(), queue, from, LaterWindow.READ), next -> {
+        int limit = window.readSize();
+        log.read(() -> place.shard().queues().later(place.id(), queue, from, limit), next -> {
             isReading = false;
             if (begun == period) {
                 window.read(next);
@@ -83,5 +86,10 @@ public final class DelayedRecords {
     /** Returns the number of records in memory; there may be more rows. */
     public int size() {
         return window.size();
+    }
+
+    /** As {@link #size}, with the rows that are being read. */
+    public int entries() {
+        return size() + (isReading ? window.readSize() : 0);
     }
 }

@@ -51,6 +51,7 @@ final class RecordReading {
     private final ReadMemory memory;
     private final LongPredicate isWanted;
     private final boolean awaitsLostBlocks;
+    private int maxRecords = Integer.MAX_VALUE;
     private long recordsBytes;
     private long next;
     private boolean isFull;
@@ -65,6 +66,11 @@ final class RecordReading {
         this.memory = memory;
         this.isWanted = isWanted;
         this.awaitsLostBlocks = awaitsLostBlocks;
+    }
+
+    /** Ends the read after a number of records. */
+    void limit(int count) {
+        maxRecords = count;
     }
 
     /** Returns the first offset that the last step has not handled. */
@@ -175,7 +181,7 @@ final class RecordReading {
 
     private boolean load(BatchReader reader, long limit) {
         long bytes = (long) reader.recordBytes() + Delivery.OBJECT_BYTES;
-        isFull = !records.isEmpty() && recordsBytes + bytes > limit;
+        isFull = !records.isEmpty() && (recordsBytes + bytes > limit || records.size() >= maxRecords);
         if (isFull || !take(bytes)) {
             return false;
         }

@@ -64,9 +64,14 @@ public record RecordSource(Place place, UUID queue) {
 
     /** Reads the next unsettled records from an offset on, and which offsets among them are settled. */
     public FoundRecords next(long after, QueueEntry.Settings settings, ReadMemory memory) {
+        return next(after, Integer.MAX_VALUE, settings, memory);
+    }
+
+    /** Does the same for up to a number of records, but at least one. */
+    public FoundRecords next(long after, int limit, QueueEntry.Settings settings, ReadMemory memory) {
         // There may be many settled records: a purge settles all that waited.
         long from = place.shard().queues().firstUnsettled(place.id(), queue, after);
-        FoundRecords read = read(from, settings, memory);
+        FoundRecords read = read(from, limit, settings, memory);
         OffsetRuns settled = read.next() == from
                 ? read.settled()
                 : place.shard().queues().settled(place.id(), queue, from, read.next());
@@ -83,9 +88,10 @@ public record RecordSource(Place place, UUID queue) {
     }
 
     /** Reads the next records from an offset on, without checking which are settled. */
-    public FoundRecords read(long from, QueueEntry.Settings settings, ReadMemory memory) {
+    public FoundRecords read(long from, int limit, QueueEntry.Settings settings, ReadMemory memory) {
         long version = version();
         RecordReading read = new RecordReading(place, isolation(), memory, any -> true, true);
+        read.limit(limit);
         read.step(from);
         return new FoundRecords(
                 from,

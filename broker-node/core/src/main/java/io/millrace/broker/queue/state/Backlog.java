@@ -1,14 +1,14 @@
 package io.millrace.broker.queue.state;
 
+import com.google.common.collect.Streams;
 import io.millrace.replication.state.queue.RecordFacts;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.TreeSet;
@@ -37,16 +37,25 @@ public final class Backlog {
     /** How soon the records that {@link #expired} has spared are checked again. */
     private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+    private static final Comparator<Job> BY_OFFSET = Comparator.comparingLong(Job::offset);
+    private static final Comparator<Job> BY_DUE =
+            Comparator.comparingLong(Job::dueNanos).thenComparing(BY_OFFSET);
+    private static final Comparator<Job> BY_EXPIRY =
+            Comparator.comparingLong(Job::expiresNanos).thenComparing(BY_OFFSET);
+
     private final LongUnaryOperator nanosAt;
     private final PriorityIndex index;
-    private final Map<Long, Lane> lanes = new HashMap<>();
+    private final ShrinkingMap<Lane> lanes = new ShrinkingMap<>();
     private final ReadyJobs ready = new ReadyJobs();
-    private final PriorityQueue<Job> delayed =
-            new PriorityQueue<>(Comparator.comparingLong(Job::dueNanos).thenComparingLong(Job::offset));
+    private final PriorityQueue<Job> delayed = new PriorityQueue<>(1, BY_DUE);
 
     /** The waiting records that will expire, the earliest first. */
-    private final TreeSet<Job> expiring =
-            new TreeSet<>(Comparator.comparingLong(Job::expiresNanos).thenComparingLong(Job::offset));
+    private final TreeSet<Job> expiring = new TreeSet<>(BY_EXPIRY);
+
+    /** The records that would be ready or delayed if they were below {@link #withheldFrom}. */
+    private final TreeSet<Job> withheld = new TreeSet<>(BY_OFFSET);
+
+    private long withheldFrom = Long.MAX_VALUE;
 
     private Set<Long> parked = Set.of();
 
@@ -200,10 +209,44 @@ public final class Backlog {
         return some.stream().map(Job::offset).toList();
     }
 
-    private Stream<Job> waiting() {
+    /** Changes when a waiting record expires, unless it was removed. */
+    public void setExpiry(Job job, long expiresMicros) {
+        if (job.isForgotten()) {
+            return;
+        }
+        expiring.remove(job);
+        RecordFacts facts = new RecordFacts(job.facts().keyHash(), job.priority(), expiresMicros);
+        job.expires(facts, expiresNanos(facts));
+        if (job.expiresNanos() != NEVER) {
+            expiring.add(job);
+        }
+    }
+
+    /** Delivers no record from an offset on, in place of the previous offset, because earlier ones are not in memory. */
+    public void withhold(long from) {
+        if (from < withheldFrom) {
+            Predicate<Job> isBehind = job -> job.offset() >= from;
+            withheld.addAll(listed().filter(isBehind).toList());
+            ready.removeIf(isBehind);
+            delayed.removeIf(isBehind);
+        }
+        withheldFrom = from;
+        while (!withheld.isEmpty() && withheld.first().offset() < from) {
+            Job job = Objects.requireNonNull(withheld.pollFirst());
+            job.listed(false);
+            list(job);
+        }
+    }
+
+    private Stream<Job> listed() {
+        return Streams.concat(ready.stream(), delayed.stream(), withheld.stream());
+    }
+
+    /** Returns the records that are not leased, in any order. */
+    public Stream<Job> waiting() {
         return Stream.concat(
                 lanes.values().stream().flatMap(lane -> lane.waiting().stream()),
-                Stream.concat(ready.stream(), delayed.stream()).filter(job -> job.lane() == null));
+                listed().filter(job -> job.lane() == null));
     }
 
     /**
@@ -266,6 +309,7 @@ public final class Backlog {
         if (isAnyListed) {
             ready.removeIf(Job::isForgotten);
             delayed.removeIf(Job::isForgotten);
+            withheld.removeIf(Job::isForgotten);
         }
         for (Lane lane : touched) {
             lane.waiting().removeIf(Job::isForgotten);
@@ -425,7 +469,9 @@ public final class Backlog {
     private void list(Job job) {
         if (!job.isListed() && !isParked(job)) {
             job.listed(true);
-            if (isAwake && job.dueNanos() - lastNanos <= 0) {
+            if (job.offset() >= withheldFrom) {
+                withheld.add(job);
+            } else if (isAwake && job.dueNanos() - lastNanos <= 0) {
                 ready.add(job);
             } else {
                 delayed.add(job); // take() checks whether it is due
@@ -473,5 +519,10 @@ public final class Backlog {
     /** Returns how many of these are leased. */
     public int out() {
         return out;
+    }
+
+    /** Returns the number of their keys. */
+    public int keys() {
+        return lanes.size();
     }
 }

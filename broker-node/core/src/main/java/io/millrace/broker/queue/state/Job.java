@@ -8,9 +8,9 @@ public final class Job {
     static final int UNSIZED = -1;
 
     private final long offset;
-    private final RecordFacts facts;
     private final @Nullable Lane lane;
-    private final long expiresNanos;
+    private RecordFacts facts;
+    private long expiresNanos;
     private int bytes;
     private long position;
 
@@ -125,6 +125,11 @@ public final class Job {
         return expiresNanos;
     }
 
+    void expires(RecordFacts newFacts, long nanos) {
+        facts = newFacts;
+        expiresNanos = nanos;
+    }
+
     boolean isSized() {
         return bytes != UNSIZED;
     }
@@ -153,7 +158,7 @@ public final class Job {
         dueNanos = newDueNanos;
     }
 
-    /** Whether the record is in the list of ready records, or in that of delayed ones. */
+    /** Whether the record is in the list of ready, delayed or withheld records. */
     boolean isListed() {
         return isListed;
     }

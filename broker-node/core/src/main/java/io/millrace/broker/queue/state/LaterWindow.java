@@ -1,6 +1,7 @@
 package io.millrace.broker.queue.state;
 
 import com.google.common.collect.Comparators;
+import com.google.common.primitives.Ints;
 import io.millrace.replication.state.queue.Due;
 import io.millrace.replication.state.queue.QueueRecord;
 import java.util.List;
@@ -17,12 +18,6 @@ public final class LaterWindow {
     /** Maximum number of records in memory. */
     static final int MOST = 4_000;
 
-    /** With fewer records the next rows are read. */
-    private static final int FEW = MOST / 4;
-
-    /** Number of rows in one read. */
-    public static final int READ = MOST / 2;
-
     private final TreeMap<Due, QueueRecord> records = new TreeMap<>();
 
     /**
@@ -34,21 +29,39 @@ public final class LaterWindow {
     /** Where the current read began. Records from here on wait for it, since it may find earlier ones. */
     private Due readFrom = Due.NEVER;
 
+    private int capacity = MOST;
+    private int readSize;
+
+    /** Limits the number of records in memory. Those beyond it are left to the rows. */
+    public void limit(int size) {
+        capacity = Ints.constrainToRange(size, 4, MOST);
+        trim();
+    }
+
+    private void trim() {
+        while (records.size() > capacity) {
+            end = records.lastKey();
+            records.remove(end);
+        }
+    }
+
+    /** Returns the number of rows that the last read has to request. */
+    public int readSize() {
+        return readSize;
+    }
+
     /** Adds a new or returned record. A record beyond the window is left to the rows. */
     public void add(QueueRecord record) {
         Due due = record.due();
         if (due.compareTo(end) < 0) {
             records.put(due, record);
-            if (records.size() > MOST) {
-                end = records.lastKey();
-                records.remove(end);
-            }
+            trim();
         }
     }
 
     /** Whether the next rows should be read. */
     public boolean isShort() {
-        return records.size() < FEW && !end.equals(Due.NEVER);
+        return records.size() < capacity / 4 && !end.equals(Due.NEVER);
     }
 
     /**
@@ -56,15 +69,16 @@ public final class LaterWindow {
      * memory, since the rows may have been read before them.
      */
     public Due beginRead() {
+        readSize = capacity / 2;
         readFrom = end;
         end = Due.NEVER;
         return readFrom;
     }
 
-    /** @param next the next rows, in their order; fewer than {@link #READ}: there are no more */
+    /** @param next the next rows, in their order; fewer than {@link #readSize}: there are no more */
     public void read(List<QueueRecord> next) {
         readFrom = Due.NEVER;
-        if (next.size() >= READ) {
+        if (next.size() >= readSize) {
             Due behind = next.get(next.size() - 1).due().next();
             end = behind.compareTo(end) < 0 ? behind : end;
             records.tailMap(end).clear();

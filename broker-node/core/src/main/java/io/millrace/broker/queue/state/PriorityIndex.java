@@ -1,5 +1,6 @@
 package io.millrace.broker.queue.state;
 
+import com.google.common.primitives.Ints;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -66,16 +67,26 @@ public final class PriorityIndex {
     private final NavigableMap<Integer, Level> levels = new TreeMap<>();
     private final ReadyJobs ready;
     private final Bounds bounds;
+    private int capacity = Integer.MAX_VALUE;
 
     PriorityIndex(ReadyJobs ready, Bounds bounds) {
         this.ready = ready;
         this.bounds = bounds;
     }
 
+    /** Lowers the bounds to about a number of ready records. Each priority keeps at least one. */
+    public void limit(int records) {
+        capacity = records;
+    }
+
+    private int perLevel() {
+        return Ints.constrainToRange(capacity / Ints.max(1, levels.size(), ready.priorities()), 1, bounds.perLevel());
+    }
+
     /** Offers the next ready record of the log. False: there is room for it, and the caller adds it to the backlog. */
     public boolean defer(Entry entry) {
         if (!levels.containsKey(entry.priority())
-                && (ready.size() < bounds.scanned() || ready.size(entry.priority()) < bounds.perLevel())) {
+                && (ready.size() < Math.min(capacity, bounds.scanned()) || ready.size(entry.priority()) < perLevel())) {
             return false;
         }
         Level level = levels.computeIfAbsent(entry.priority(), any -> new Level(entry.offset()));
@@ -95,7 +106,7 @@ public final class PriorityIndex {
     }
 
     private boolean isShort(int priority) {
-        return ready.size(priority) <= bounds.perLevel() / 2 || !hasHead(priority);
+        return ready.size(priority) <= perLevel() / 2 || !hasHead(priority);
     }
 
     /**
@@ -118,8 +129,9 @@ public final class PriorityIndex {
                 within(own, level.uncountedFrom, level.uncountedTo).forEach(entry -> level.add(entry, 1));
                 level.uncountedFrom = to;
             } else if (isShort(priority)) {
-                int spare = level.from == from ? bounds.refilled() - ready.size() - loaded.size() : 0;
-                loaded.addAll(load(level, within(own, level.from, level.to), Math.max(bounds.perLevel(), spare), to));
+                int spare =
+                        level.from == from ? Math.min(capacity, bounds.refilled()) - ready.size() - loaded.size() : 0;
+                loaded.addAll(load(level, within(own, level.from, level.to), Math.max(perLevel(), spare), to));
             }
         });
         levels.values().removeIf(level -> level.from >= level.to);

@@ -116,6 +116,10 @@ final class ReadyJobs {
         return size;
     }
 
+    int priorities() {
+        return levels.size();
+    }
+
     int size(int priority) {
         PriorityQueue<Job> level = levels.get(priority);
         return level == null ? 0 : level.size();

@@ -1,9 +1,7 @@
 package io.millrace.broker.queue.worker;
 
+import io.millrace.broker.queue.state.ShrinkingMap;
 import io.millrace.record.LogRecord;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class RecentDeliveries {
     private final long maxBytes;
     private final CacheMemory budget;
-    private final Map<Long, LogRecord> records = new LinkedHashMap<>();
+    private final ShrinkingMap<LogRecord> records = new ShrinkingMap<>();
     private long bytes;
     private long version;
 
@@ -72,10 +70,8 @@ public final class RecentDeliveries {
     }
 
     private void trim(long most) {
-        Iterator<LogRecord> oldest = records.values().iterator();
-        while (bytes > most && oldest.hasNext()) {
-            release(oldest.next());
-            oldest.remove();
+        while (bytes > most) {
+            take(records.keySet().iterator().next());
         }
     }
 

@@ -26,7 +26,7 @@ class LaterWindowTest {
     }
 
     private List<QueueRecord> next(Due from) {
-        return rows.tailMap(from).values().stream().limit(LaterWindow.READ).toList();
+        return rows.tailMap(from).values().stream().limit(window.readSize()).toList();
     }
 
     @Seeds(50)
@@ -51,6 +51,7 @@ class LaterWindowTest {
                     window.add(one);
                 }
             }
+            window.limit(random.nextInt(200, 8_000));
             if (read != null) {
                 window.read(read);
             }

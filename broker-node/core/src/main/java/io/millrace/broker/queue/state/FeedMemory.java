@@ -1,0 +1,105 @@
+package io.millrace.broker.queue.state;
+
+import com.google.common.primitives.Ints;
+
+/**
+ * The heap that the feeds of a broker share. It is counted in entries: a record, a key, a row and a lease take one each.
+ *
+ * <p>Feeds read ahead within the first part of the memory. The rest is kept for records that workers have credit for. A
+ * queue gets only a part of what is free, and the less the more it has. Beyond the limit each feed still has a small
+ * reserve, so no queue waits for another one. Pure; used by one thread.
+ */
+public final class FeedMemory {
+    /** The estimated size of an entry. */
+    public static final int ENTRY_BYTES = 160;
+
+    /** The estimated size of a feed with its reserve. */
+    private static final int FEED_BYTES = 6 << 10;
+
+    private final Limits limits;
+    private long entries;
+    private int feeds;
+    private long partitions;
+
+    /**
+     * @param aheadEntries the part of {@code entries} that is available without credit
+     * @param reserve each feed may have this many records, and each queue this many feeds, whatever the others have
+     */
+    public record Limits(long aheadEntries, long entries, int feeds, int reserve) {
+        /** Allows a sixth of the heap for entries, and a quarter for the feeds themselves. */
+        public static Limits ofHeap(long bytes) {
+            long entries = bytes / 6 / ENTRY_BYTES;
+            return new Limits(entries / 2, entries, Ints.saturatedCast(bytes / 4 / FEED_BYTES), 16);
+        }
+    }
+
+    public FeedMemory(Limits limits) {
+        this.limits = limits;
+    }
+
+    /** Opens the account of a queue. */
+    public Account newAccount() {
+        return new Account();
+    }
+
+    /** What the feeds of one queue use. */
+    public final class Account {
+        private long ownEntries;
+        private int ownFeeds;
+        private int ownPartitions;
+
+        public int reserve() {
+            return limits.reserve();
+        }
+
+        /** Notes that the entries of a feed have changed from one number to another. */
+        public void resize(long before, long after) {
+            long more = Math.max(after, reserve()) - Math.max(before, reserve());
+            ownEntries += more;
+            entries += more;
+        }
+
+        /** Returns how many records a feed may add without credit. The number is negative if memory is overdrawn. */
+        public long roomAhead() {
+            return room(limits.aheadEntries()) / Math.max(1, ownFeeds);
+        }
+
+        /** As {@link #roomAhead}, for a feed with some ready records whose workers have credit. */
+        public long roomForCredit(int credit, int ready) {
+            int share = Math.max(reserve(), credit / Math.max(1, ownFeeds));
+            return Math.min(roomForLeases(), share - ready);
+        }
+
+        /** Returns how many leases the queue may add. */
+        public long roomForLeases() {
+            return room(limits.entries());
+        }
+
+        /** A record with a key and a row takes three entries. */
+        private long room(long limit) {
+            return (limit - entries - ownEntries / 4) / 3;
+        }
+
+        /** Sets the number of the queue's feeds. */
+        public void feeds(int count) {
+            feeds += count - ownFeeds;
+            ownFeeds = count;
+        }
+
+        /** Sets the number of partitions on which the queue needs a feed. */
+        public void partitions(int count) {
+            partitions += count - ownPartitions;
+            ownPartitions = count;
+        }
+
+        /** Returns how many of these partitions may have a feed at a time. */
+        public int maxFeeds() {
+            long share = (long) ownPartitions * limits.feeds() / Math.max(1, partitions);
+            return (int) Math.min(ownPartitions, Math.max(reserve(), share));
+        }
+
+        public boolean admitsFeed() {
+            return ownFeeds < maxFeeds() && (ownFeeds < reserve() || feeds < limits.feeds());
+        }
+    }
+}

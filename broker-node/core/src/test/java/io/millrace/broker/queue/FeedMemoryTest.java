@@ -1,0 +1,122 @@
+package io.millrace.broker.queue;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.queue.QueueRig.Hands;
+import io.millrace.broker.queue.state.FeedMemory;
+import io.millrace.broker.queue.worker.Delivery;
+import io.millrace.record.Compression;
+import io.millrace.replication.local.LocalReplicatedLog.Hook;
+import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.replication.state.queue.QueueChange.Kind;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Feeds whose broker has no memory beyond their reserves. */
+@Timeout(120)
+final class FeedMemoryTest {
+    private static final int RESERVE = 4;
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    private static QueueRig open(Path directory, int partitions, int feeds) {
+        return new QueueRig(
+                directory,
+                partitions,
+                QueueEntry.Settings.DEFAULT,
+                Hook.NONE,
+                Map.of(),
+                new FeedMemory.Limits(0, 0, feeds, RESERVE));
+    }
+
+    private static void settleInOrder(Hands worker, Kind kind, int from, int to) throws InterruptedException {
+        for (int offset = from; offset < to; offset++) {
+            Delivery next = worker.credit(1).next();
+            assertThat(next.record().offset()).isEqualTo(offset);
+            worker.settled(kind, next, 0);
+        }
+    }
+
+    @Test
+    void aBacklogIsReadAndLeasedInParts(@TempDir Path directory) throws Exception {
+        try (QueueRig rig = open(directory, 1, 1)) {
+            rig.append(0, 1_000, 1, Compression.NONE);
+            Hands worker = rig.worker();
+            settleInOrder(worker, Kind.ACK, 0, 30);
+            assertThat(rig.count().ready()).isEqualTo(970);
+            assertThat(rig.explain().get(0).waiting()).isLessThanOrEqualTo(RESERVE);
+
+            worker.credit(1_000);
+            await().atMost(PATIENCE).until(() -> rig.explain().get(0).detail().contains("heap"));
+            assertThat(rig.count().unacked()).isEqualTo(RESERVE);
+        }
+    }
+
+    @Test
+    void redrivenMessagesAreReadInPagesAndKeepTheirOrder(@TempDir Path directory) throws Exception {
+        try (QueueRig rig = open(directory, 1, 1)) {
+            for (int i = 0; i < 40; i++) {
+                rig.append(0, "key" + i % 3);
+            }
+            Hands worker = rig.worker();
+            settleInOrder(worker, Kind.REJECT, 0, 30);
+            rig.order(new QueueChange.Redrive(LongStream.range(0, 30).boxed().toList(), true));
+            await().atMost(PATIENCE).until(() -> rig.count().ready() == 40);
+            settleInOrder(worker, Kind.ACK, 0, 10);
+            rig.nextTerm();
+            assertThat(rig.count().ready()).isEqualTo(30);
+            settleInOrder(worker, Kind.ACK, 10, 40);
+        }
+    }
+
+    @Test
+    void delayedMessagesAreReadInParts(@TempDir Path directory) throws Exception {
+        try (QueueRig rig = open(directory, 1, 1)) {
+            Hands worker = rig.worker().credit(100);
+            rig.appendDelayed(
+                    IntStream.range(0, 60).map(i -> i < 30 ? 3_600_000 : 300).toArray());
+            for (int i = 0; i < 30; i++) {
+                worker.settled(Kind.ACK, worker.next(), 0);
+            }
+            assertThat(rig.explain().get(0).waiting()).isLessThanOrEqualTo(RESERVE);
+        }
+    }
+
+    @Test
+    void partitionsTakeTurnsIfTheirFeedsDoNotFit(@TempDir Path directory) throws Exception {
+        int partitions = RESERVE + 2;
+        try (QueueRig rig = open(directory, partitions, RESERVE)) {
+            IntStream.range(0, partitions).forEach(partition -> rig.append(partition, null));
+            Hands worker = rig.worker();
+            assertThat(rig.count().ready()).isEqualTo(partitions);
+            assertThat(rig.explain()).filteredOn(one -> one.waiting() > 0).hasSizeLessThanOrEqualTo(RESERVE);
+            for (int i = 0; i < partitions; i++) {
+                worker.settled(Kind.ACK, worker.credit(1).next(), 0);
+            }
+            assertThat(rig.count().acked()).isEqualTo(partitions);
+        }
+    }
+
+    @Test
+    void noQueueTakesAllMemory() {
+        FeedMemory memory = new FeedMemory(new FeedMemory.Limits(5_000, 10_000, 1, RESERVE));
+        FeedMemory.Account greedy = memory.newAccount();
+        FeedMemory.Account other = memory.newAccount();
+        long before = other.roomAhead();
+        int size = 0;
+        for (; greedy.roomForLeases() > 0; size++) {
+            greedy.resize(size, size + 1L);
+        }
+        assertThat(other.roomAhead()).isNotPositive();
+        assertThat(other.roomForCredit(500, 0)).isEqualTo(500);
+        greedy.resize(size, 0);
+        assertThat(other.roomAhead()).isEqualTo(before);
+    }
+}
