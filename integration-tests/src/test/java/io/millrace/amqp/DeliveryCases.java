@@ -349,4 +349,20 @@ abstract class DeliveryCases {
         waiting.ack(waiting.expect(3, true));
         waiting.process(4, 6);
     }
+
+    @Test
+    final void theNextConsumerOfAClassicQueueDoesNotWaitForACancelledOne() throws Exception {
+        String queue = declare(Map.of("x-single-active-consumer", true));
+        Receiver active = receiver(1);
+        String tag = active.consume(queue);
+        Receiver waiting = receiver(1);
+        waiting.consume(queue);
+        publish(queue, 0, 3);
+        active.expect(0, false);
+
+        active.channel.basicCancel(tag);
+        waiting.process(1, 3);
+        active.channel.close();
+        waiting.ack(waiting.expect(0, true));
+    }
 }

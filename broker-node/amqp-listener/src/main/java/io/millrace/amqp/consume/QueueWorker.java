@@ -291,6 +291,9 @@ public final class QueueWorker implements ChannelCredit.Source {
                 session.call(QueueDispatch.Session::cancel);
             } else {
                 creditEnded(() -> client.voided(-1));
+                if (isCancelled && !leases.isEmpty() && queue.policy().hasSingleActiveConsumer()) {
+                    leases.extend(); // This tells the leader that these messages are not about to return.
+                }
             }
         }
 

@@ -24,6 +24,7 @@ final class DeliveryChecker {
     private final ReferenceQueue reference;
     private final List<ModelConsumer> consumers = new ArrayList<>();
     private final List<ModelConsumer> crashed = new ArrayList<>();
+    private final List<ModelConsumer> cancelled = new ArrayList<>();
 
     /** The offset of the last first delivery. */
     private final Map<Sequence, Long> lastOffsets = new HashMap<>();
@@ -55,6 +56,15 @@ final class DeliveryChecker {
     /** Notes consumers that the leader knows to be gone. A lone successor has to wait for their messages. */
     void crashed(List<ModelConsumer> gone) {
         crashed.addAll(gone);
+    }
+
+    void cancelled(ModelConsumer consumer) {
+        cancelled.add(consumer);
+    }
+
+    /** Whether the next single active consumer need not wait for a leased message. */
+    private boolean isLeftBehind(ModelMessage message) {
+        return !reference.policy().isQuorum() && cancelled.contains(message.holder);
     }
 
     Held delivered(ModelConsumer consumer, long offset, int attempt) {
@@ -95,7 +105,8 @@ final class DeliveryChecker {
             checkOrder(consumer, message);
         }
         if (usage == ModelQueue.Usage.SINGLE_ACTIVE && !consumer.isGet()) {
-            int others = reference.count(one -> one.holder != null && one.holder != consumer && !one.holder.isGet());
+            int others = reference.count(
+                    one -> one.holder != null && one.holder != consumer && !one.holder.isGet() && !isLeftBehind(one));
             simulation.check(others == 0, RECEIVER, consumer, "is not the only active consumer");
         }
         return new Held(message, attempt);
@@ -156,13 +167,27 @@ final class DeliveryChecker {
         }
     }
 
+    /** Checks a queue that has rested for longer than any time to live. Messages behind its head may be unread. */
+    void checkExpired() {
+        List<ModelMessage> ready = reference.all(State.READY);
+        if (!ready.isEmpty()
+                && usage != ModelQueue.Usage.KEYED
+                && reference.policy().settings().limits().areSet()) {
+            ModelMessage head = ready.get(0);
+            long ttl = head.attempt > 0
+                    ? head.ownTtlMillis
+                    : Math.min(head.ownTtlMillis, reference.policy().maxAgeMillis());
+            simulation.check(reference.ageMillis(head) < ttl, COUNT, head, "has not expired");
+        }
+    }
+
     /** Returns the consumers of which one has to get the next message. */
     List<ModelConsumer> withRoom() {
         List<ModelConsumer> found =
                 consumers.stream().filter(ModelConsumer::hasRoom).toList();
         if (usage == ModelQueue.Usage.SINGLE_ACTIVE) {
             boolean isCertain = found.size() == consumers.size()
-                    && reference.all(State.LEASED).isEmpty();
+                    && reference.all(State.LEASED).stream().allMatch(this::isLeftBehind);
             return isCertain ? found : List.of();
         }
         return found;

@@ -18,9 +18,9 @@ enum Invariant {
     RECEIVER,
     /** The redelivered flag is exact. After a crash, a leader change or a broken stream it errs towards true. */
     REDELIVERED,
-    /** Counts and length limits equal those of the reference. */
+    /** Counts, length limits and expiries equal those of the reference. */
     COUNT,
-    /** Only an ack, a purge or a length limit removes a message. */
+    /** Each message is acked, waiting, dead-lettered, or removed by a rule or an order of a user. */
     NO_LOSS,
     /** At rest, every request is answered, and no message is ready while a consumer has room. */
     PROGRESS,

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -123,6 +124,7 @@ final class ModelChannel extends SimulatedConnection implements ModelClient {
     void cancelOne() {
         if (!consumers.isEmpty()) {
             Receiver consumer = simulation.oneOf(List.copyOf(consumers.values()));
+            consumer.queue().checker().cancelled(consumer);
             call("cancel " + consumer, deliveries.cancel(consumer.tag()), () -> remove(consumer));
         }
     }
@@ -227,12 +229,27 @@ final class ModelChannel extends SimulatedConnection implements ModelClient {
     }
 
     void requeueOne(ModelQueue queue) {
-        unacked.keySet().stream()
-                .filter(tag -> queue.reference()
-                        .messages()
-                        .contains(Objects.requireNonNull(unacked.get(tag)).message()))
-                .findFirst()
-                .ifPresent(tag -> settle(tag, false, false));
+        firstTagOf(queue).ifPresent(tag -> settle(tag, false, false));
+    }
+
+    /** Rejects a message, which drops it unless the queue has a dead-letter exchange now. */
+    void rejectOne(ModelQueue queue) {
+        firstTagOf(queue).ifPresent(tag -> {
+            Held held = Objects.requireNonNull(unacked.remove(tag));
+            simulation.log(this, "rejects", held.message());
+            held.release(!queue.declared().hasDeadLetters());
+            held.message().isRejectedByClient = true;
+            deliveries.messages().nack(tag, false, false);
+            deliveries.messages().flush();
+        });
+    }
+
+    private Optional<Long> firstTagOf(ModelQueue queue) {
+        return unacked.entrySet().stream()
+                .filter(one ->
+                        queue.reference().messages().contains(one.getValue().message()))
+                .map(Map.Entry::getKey)
+                .findFirst();
     }
 
     private void settle(long tag, boolean multiple, boolean isAck) {

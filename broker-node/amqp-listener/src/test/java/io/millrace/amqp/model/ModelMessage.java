@@ -1,6 +1,7 @@
 package io.millrace.amqp.model;
 
 import io.millrace.record.LogRecord;
+import io.millrace.record.ReservedHeaders;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.Objects;
@@ -19,13 +20,24 @@ final class ModelMessage {
         LEASED,
         ACKED,
         PURGED,
-        DROPPED
+        /** A limit or a time to live has removed it. */
+        DROPPED,
+        /** It waits in the queue for its dead-letter exchange. */
+        DEAD,
+        DEAD_LETTERED
     }
 
     final long offset;
     final int priority;
     final int bytes;
     final @Nullable String key;
+    final long publishedMillis;
+
+    /** The time to live that the message stores. */
+    final long ownTtlMillis;
+
+    /** The shortest time to live that may apply. A message keeps the one with which it was delivered. */
+    long ttlMillis;
 
     State state = State.READY;
     int attempt;
@@ -60,6 +72,7 @@ final class ModelMessage {
     boolean hasAppendLease;
 
     boolean isAckedByClient;
+    boolean isRejectedByClient;
     boolean isBeingDropped;
 
     /** Whether a delivery may have been lost on its way. */
@@ -71,6 +84,9 @@ final class ModelMessage {
     ModelMessage(LogRecord record) {
         byte[] keyBytes = record.key();
         this.offset = record.offset();
+        this.publishedMillis = record.timestamp();
+        this.ownTtlMillis = ReservedHeaders.expiryMillis(0, record.headers());
+        this.ttlMillis = ownTtlMillis;
         this.key = keyBytes == null ? null : new String(keyBytes, StandardCharsets.UTF_8);
         this.bytes = Objects.requireNonNull(record.value()).length;
         this.priority = Byte.toUnsignedInt(record.value()[0]);

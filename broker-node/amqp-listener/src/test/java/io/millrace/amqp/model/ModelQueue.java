@@ -21,9 +21,12 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.codec.HeaderCodec;
 import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.replication.state.queue.QueueRecord;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.IntSupplier;
@@ -34,7 +37,7 @@ record ModelQueue(
         int shard,
         Usage usage,
         List<Integer> priorities,
-        AmqpQueue declared,
+        ModelRules rules,
         SimulatedLog log,
         ReferenceQueue reference,
         DeliveryChecker checker) {
@@ -58,6 +61,8 @@ record ModelQueue(
         if (usage != Usage.KEYED && simulation.chance(35)) {
             priorities = List.of(0, 1, formats.getAsInt() >= Formats.THIRD ? 255 : 9);
             arguments.put("x-max-priority", priorities.get(2));
+        } else if (simulation.chance(35)) {
+            arguments.put("x-queue-type", "quorum");
         }
         if (simulation.chance(15)) {
             arguments.put("x-max-length", 2 + simulation.below(6));
@@ -76,13 +81,14 @@ record ModelQueue(
         simulation.log(name, "is", usage, usage == Usage.KEYED ? "" : arguments, "with formats", formats.getAsInt());
         QueueEntry entry = new QueueEntry(new UUID(2, shard), name, QueueEntry.State.LIVE, true, settings);
         Topic topic = topic(shard, entry, usage == Usage.KEYED ? Map.of() : declaration.stored());
+        ModelRules rules = new ModelRules(simulation, new AmqpQueue(topic, entry));
         ReferenceQueue reference =
-                new ReferenceQueue(simulation, name, settings, () -> formats.getAsInt() >= Formats.THIRD);
+                new ReferenceQueue(simulation, name, rules, () -> formats.getAsInt() >= Formats.THIRD);
         return new ModelQueue(
                 shard,
                 usage,
                 priorities,
-                new AmqpQueue(topic, entry),
+                rules,
                 new SimulatedLog(simulation),
                 reference,
                 new DeliveryChecker(simulation, usage, reference));
@@ -105,19 +111,23 @@ record ModelQueue(
                 Map.of(entry.name(), entry));
     }
 
+    AmqpQueue declared() {
+        return rules.queue();
+    }
+
     String name() {
-        return declared.name();
+        return declared().name();
     }
 
     PartitionId partition() {
-        return new PartitionId(declared.topic().id(), 0);
+        return new PartitionId(declared().topic().id(), 0);
     }
 
     /** Commits the entry that creates the partition and the queue. */
     void create(long timeMicros) {
         List<ShardCommand<?>> commands = List.of(
                 new ShardCommand.CreatePartitions(List.of(new ShardCommand.NewPartition(partition(), 0, 0))),
-                new ShardCommand.OnQueue(partition(), declared.entry().id(), new QueueChange.Attach(true)));
+                new ShardCommand.OnQueue(partition(), declared().entry().id(), new QueueChange.Attach(true)));
         log.append(HeaderCodec.encode(new EntryHeader(timeMicros, List.of(), commands)), ByteBuffer.allocate(0));
     }
 
@@ -132,15 +142,56 @@ record ModelQueue(
                     simulation.instant().toEpochMilli(),
                     usage == Usage.KEYED ? new byte[] {(byte) ('a' + simulation.below(4))} : null,
                     body,
-                    priority == 0
-                            ? List.of()
-                            : List.of(new RecordHeader(
-                                    ReservedHeaders.PRIORITY,
-                                    Integer.toString(priority).getBytes(UTF_8))));
+                    headers(priority));
         }
         Replica leader = log.leader();
         if (leader != null) {
             var unused = leader.shard().append(partition(), batch.build(Compression.NONE), Long.MAX_VALUE);
+        }
+    }
+
+    private List<RecordHeader> headers(int priority) {
+        List<RecordHeader> headers = new ArrayList<>();
+        if (priority > 0) {
+            headers.add(new RecordHeader(
+                    ReservedHeaders.PRIORITY, Integer.toString(priority).getBytes(UTF_8)));
+        }
+        long ttlMillis = rules.current().messageTtlMillis(null);
+        if (ttlMillis >= 0) {
+            headers.add(new RecordHeader(
+                    ReservedHeaders.TTL_MILLIS, Long.toString(ttlMillis).getBytes(UTF_8)));
+        }
+        return headers;
+    }
+
+    /** Returns the offsets of the dead rows at the leader, which must exist. */
+    List<Long> deadRows() {
+        return Objects.requireNonNull(log.leader())
+                .shard()
+                .queues()
+                .dead(partition(), declared().entry().id(), 0, Integer.MAX_VALUE)
+                .stream()
+                .map(QueueRecord::offset)
+                .toList();
+    }
+
+    /** Copies the dead messages that the leader shows, and then removes them from the queue. */
+    void passOnDeadLetters() {
+        List<Long> dead = log.leader() == null ? List.of() : deadRows();
+        if (!dead.isEmpty()) {
+            order(new QueueChange.Forget(dead));
+        }
+    }
+
+    /** Submits a change at the leader, if there is one. */
+    void order(QueueChange change) {
+        Replica leader = log.leader();
+        if (leader != null) {
+            var unused = leader.shard()
+                    .execute(
+                            new ShardCommand.OnQueue(
+                                    partition(), declared().entry().id(), change),
+                            Long.MAX_VALUE);
         }
     }
 

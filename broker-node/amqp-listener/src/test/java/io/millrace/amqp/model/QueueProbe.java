@@ -8,11 +8,15 @@ import io.millrace.amqp.model.ModelMessage.State;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.QueueStats;
+import io.millrace.replication.read.QueueReads;
+import io.millrace.replication.state.queue.OffsetRuns;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Single operations on an AMQP queue at rest. Nothing races with them, so the reference predicts their exact result. */
@@ -45,6 +49,33 @@ record QueueProbe(Simulation simulation, ModelQueue queue) {
 
     private List<ModelMessage> ready() {
         return queue.reference().all(State.READY);
+    }
+
+    /** The shard has exactly the waiting and the dead messages of the reference. */
+    void rows() {
+        QueueReads reads = Objects.requireNonNull(queue.log().leader()).shard().queues();
+        UUID id = queue.declared().entry().id();
+        OffsetRuns finished = reads.settled(
+                queue.partition(), id, 0, queue.reference().messages().size() + 1L);
+        reads.goingOn(queue.partition(), id, 0, Integer.MAX_VALUE)
+                .forEach(row -> finished.remove(row.offset(), row.offset() + 1));
+        expect(
+                Invariant.NO_LOSS,
+                "the list of stored messages",
+                offsets(one -> !finished.contains(one.offset)),
+                offsets(ModelMessage::isOpen));
+        expect(
+                Invariant.NO_LOSS,
+                "the list of dead messages",
+                queue.deadRows(),
+                offsets(one -> one.state == State.DEAD));
+    }
+
+    private List<Long> offsets(Predicate<ModelMessage> condition) {
+        return queue.reference().messages().stream()
+                .filter(condition)
+                .map(one -> one.offset)
+                .toList();
     }
 
     void count() {

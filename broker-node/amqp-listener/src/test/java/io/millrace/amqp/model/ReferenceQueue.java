@@ -5,8 +5,8 @@ import static io.millrace.amqp.model.Invariant.NO_LOSS;
 import static io.millrace.amqp.model.Invariant.ONE_HOLDER;
 
 import io.millrace.amqp.model.ModelMessage.State;
-import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
+import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.record.BatchReader;
 import io.millrace.record.DecodeLimits;
@@ -33,7 +33,7 @@ final class ReferenceQueue {
 
     private final Simulation simulation;
     private final String name;
-    private final QueueEntry.Settings settings;
+    private final ModelRules rules;
     private final BooleanSupplier keepsLeasedInPurge;
     private final List<ModelMessage> messages = new ArrayList<>();
     private final List<QueueChange> refused = new ArrayList<>();
@@ -49,11 +49,10 @@ final class ReferenceQueue {
     /** A leader that has lost its memory must assume that all messages below this offset are leased. */
     private long uncertainBelow;
 
-    ReferenceQueue(
-            Simulation simulation, String name, QueueEntry.Settings settings, BooleanSupplier keepsLeasedInPurge) {
+    ReferenceQueue(Simulation simulation, String name, ModelRules rules, BooleanSupplier keepsLeasedInPurge) {
         this.simulation = simulation;
         this.name = name;
-        this.settings = settings;
+        this.rules = rules;
         this.keepsLeasedInPurge = keepsLeasedInPurge;
     }
 
@@ -81,8 +80,31 @@ final class ReferenceQueue {
         return count;
     }
 
+    QueuePolicy policy() {
+        return rules.current();
+    }
+
+    /** Notes the queue's current time to live. */
+    void rulesChanged() {
+        messages.forEach(one -> one.ttlMillis = Math.min(one.ttlMillis, policy().maxAgeMillis()));
+    }
+
+    /** Whether a waiting or a new message may expire, so that the result of a single operation is not certain. */
+    boolean hasExpiries() {
+        return policy().messageTtlMillis(null) >= 0
+                || policy().maxAgeMillis() < QueueLimits.LONGEST_MILLIS
+                || count(one -> one.isOpen() && one.ttlMillis < QueueLimits.LONGEST_MILLIS) > 0;
+    }
+
+    long ageMillis(ModelMessage message) {
+        return simulation.instant().toEpochMilli() - message.publishedMillis;
+    }
+
     boolean exceedsLimits(List<ModelMessage> ready) {
-        QueueLimits limits = settings.limits();
+        return exceeds(policy().settings().limits(), ready);
+    }
+
+    private static boolean exceeds(QueueLimits limits, List<ModelMessage> ready) {
         return (limits.maxMessages() > 0 && ready.size() > limits.maxMessages())
                 || (limits.maxBytes() > 0
                         && ready.stream().mapToLong(one -> one.bytes).sum() > limits.maxBytes());
@@ -132,7 +154,12 @@ final class ReferenceQueue {
             message.knownNanos = Math.min(message.knownNanos, simulation.nanos());
             message.isBeingDropped = false;
             message.hasAppendLease = false;
+            if (message.attempt == 0) {
+                message.ttlMillis = message.ownTtlMillis;
+            }
         }
+        rules.rested();
+        rulesChanged();
     }
 
     private void appended(ByteBuffer batch) {
@@ -144,6 +171,7 @@ final class ReferenceQueue {
                 messages.add(message);
             }
         }
+        rulesChanged();
     }
 
     /** Notes a decision of the leader, which may be refused or committed much later. */
@@ -152,7 +180,10 @@ final class ReferenceQueue {
             choose(leasedBy(lease).stream()
                     .filter(one -> one.chosenNanos == ModelMessage.NEVER)
                     .toList());
-        } else if (change instanceof QueueChange.Retire retire && !isDisturbed && !isPurging) {
+        } else if (change instanceof QueueChange.Retire retire
+                && retire.cause() == QueueChange.Cause.TOO_MANY
+                && !isDisturbed
+                && !isPurging) {
             retire.records().forEach(one -> checkSurplus(message(one.offset())));
         }
     }
@@ -173,7 +204,12 @@ final class ReferenceQueue {
         List<ModelMessage> ready =
                 all(State.READY).stream().filter(one -> !one.isBeingDropped).toList();
         simulation.check(
-                message.isBeingDropped || exceedsLimits(ready), COUNT, name, "drops", message, "within its limits");
+                message.isBeingDropped || rules.allow(settings -> exceeds(settings.limits(), ready)),
+                COUNT,
+                name,
+                "drops",
+                message,
+                "within its limits");
         message.isBeingDropped = true;
     }
 
@@ -218,15 +254,16 @@ final class ReferenceQueue {
             Iterator<QueueResult.Outcome> outcomes =
                     ((QueueResult.Settled) result).outcomes().iterator();
             for (Settlement settlement : settle.settlements()) {
-                boolean isDiscarded = outcomes.next().record().state() == QueueRecord.State.ACKED;
-                range(settlement.from(), settlement.to()).forEach(one -> settle(one, settlement, isDiscarded));
+                QueueRecord.State outcome = outcomes.next().record().state();
+                range(settlement.from(), settlement.to()).forEach(one -> settle(one, settlement, outcome));
             }
         } else if (change instanceof QueueChange.Retire retire) {
-            retire.records()
-                    .forEach(one -> remove(
-                            message(one.offset()),
-                            State.DROPPED,
-                            settings.limits().isLengthSet()));
+            retire.records().forEach(one -> retire(message(one.offset()), retire));
+        } else if (change instanceof QueueChange.Forget forget) {
+            forget.offsets().stream()
+                    .map(this::message)
+                    .filter(one -> one.state == State.DEAD)
+                    .forEach(one -> one.endLease(State.DEAD_LETTERED));
         } else if (change instanceof QueueChange.Purge purge) {
             range(0, purge.to()).forEach(this::purge);
         } else if (change instanceof QueueChange.Rest) {
@@ -234,6 +271,16 @@ final class ReferenceQueue {
             horizon = 0;
             uncertainBelow = 0;
         }
+    }
+
+    private void retire(ModelMessage message, QueueChange.Retire retire) {
+        boolean hasCause = retire.cause() == QueueChange.Cause.TIME_OVER
+                ? ageMillis(message) >= message.ttlMillis
+                : rules.allow(settings -> settings.limits().isLengthSet());
+        remove(
+                message,
+                retire.keep() ? State.DEAD : State.DROPPED,
+                hasCause && rules.allow(settings -> settings.limits().discard() != retire.keep()));
     }
 
     private List<ModelMessage> range(long from, long to) {
@@ -262,10 +309,10 @@ final class ReferenceQueue {
     }
 
     private void extend(ModelMessage message) {
-        message.safeUntilNanos = simulation.nanos() + settings.leaseMillis() * Simulation.MILLIS;
+        message.safeUntilNanos = simulation.nanos() + rules.current().settings().leaseMillis() * Simulation.MILLIS;
     }
 
-    private void settle(ModelMessage message, Settlement settlement, boolean isDiscarded) {
+    private void settle(ModelMessage message, Settlement settlement, QueueRecord.State outcome) {
         if (message.state == State.READY && message.attempt == 0 && message.offset < horizon) {
             message.state = State.LEASED;
             message.attempt = 1;
@@ -283,8 +330,15 @@ final class ReferenceQueue {
             message.mayBeFlagged |= mayLoseDeliveries;
             message.endLease(State.READY);
             message.racingLeases = racingLeases;
-            if (isDiscarded) {
+            if (outcome == QueueRecord.State.ACKED) {
                 remove(message, State.PURGED, message.mayBePurged);
+            } else if (outcome == QueueRecord.State.DEAD) {
+                remove(
+                        message,
+                        State.DEAD,
+                        message.isRejectedByClient
+                                || rules.allow(settings ->
+                                        settings.maxFailures() > 0 && message.attempt >= settings.maxFailures()));
             }
         }
     }

@@ -45,6 +45,7 @@ final class Scenario {
     private final List<Hazard> hazards;
     private final int largePercent;
     private final int settlePercent;
+    private final int rulePercent;
     private final List<ModelClient> clients = new ArrayList<>();
 
     /** Includes the closed ones. */
@@ -63,13 +64,14 @@ final class Scenario {
                 .toList();
         this.largePercent = simulation.chance(10) ? 50 : 0;
         this.settlePercent = simulation.oneOf(List.of(35, 60, 85));
-        int formats = simulation.chance(80) ? Formats.THIRD : Formats.SECOND;
+        this.rulePercent = simulation.chance(45) ? 25 : 0;
+        int formats = simulation.chance(65) ? Formats.FOURTH : simulation.oneOf(List.of(Formats.SECOND, Formats.THIRD));
         List<Usage> usages = new ArrayList<>();
         usages.add(simulation.oneOf(List.of(
                 Usage.COMPETING,
                 Usage.COMPETING,
                 Usage.LONE,
-                formats == Formats.THIRD ? Usage.SINGLE_ACTIVE : Usage.LONE)));
+                formats >= Formats.THIRD ? Usage.SINGLE_ACTIVE : Usage.LONE)));
         if (largePercent > 0 || simulation.chance(35)) {
             usages.add(simulation.oneOf(List.of(Usage.COMPETING, Usage.KEYED)));
         }
@@ -138,6 +140,8 @@ final class Scenario {
     private void act(ModelQueue queue) {
         if (!hazards.isEmpty() && simulation.chance(15)) {
             inject(simulation.oneOf(hazards), queue);
+        } else if (simulation.chance(rulePercent)) {
+            useRules(queue);
         } else if (simulation.chance(30)) {
             publish(queue);
         } else if (simulation.chance(settlePercent)) {
@@ -149,6 +153,20 @@ final class Scenario {
 
     private void publish(ModelQueue queue) {
         queue.publish(simulation, 1 + simulation.below(3), simulation.chance(largePercent));
+    }
+
+    private void useRules(ModelQueue queue) {
+        if (simulation.chance(30)) {
+            withOneOf(channels, channel -> channel.rejectOne(queue));
+        } else if (simulation.chance(15)) {
+            queue.passOnDeadLetters();
+        } else if (simulation.chance(25)) {
+            queue.rules().alterTtl();
+            cluster.metadataChanged();
+        } else if (cluster.image().formats() >= Formats.FOURTH) {
+            queue.rules().changePolicy();
+            cluster.metadataChanged();
+        }
     }
 
     private void actRarely(ModelQueue queue) {
@@ -179,7 +197,7 @@ final class Scenario {
                 }
             }
             default -> {
-                if (cluster.image().formats() < Formats.THIRD) {
+                if (cluster.image().formats() < Formats.FOURTH) {
                     cluster.finalizeUpgrade();
                 }
             }
@@ -270,7 +288,9 @@ final class Scenario {
         cluster.queues().forEach(queue -> queue.log().inject(WriteFaults.NONE));
         channels.forEach(ModelChannel::resumeSocket);
         simulation.run(hazards.isEmpty() ? 0 : DELAY_NANOS);
-        if (isDisturbed() || simulation.chance(5)) {
+        if (isDisturbed()
+                || cluster.queues().stream().anyMatch(queue -> queue.reference().hasExpiries())
+                || simulation.chance(5)) {
             simulation.run(RECOVERY_NANOS);
         }
         simulation.runUntilQuiet();
@@ -284,6 +304,8 @@ final class Scenario {
         }
         for (ModelQueue queue : cluster.queues()) {
             queue.checker().checkAtRest();
+            queue.checker().checkExpired();
+            new QueueProbe(simulation, queue).rows();
             // Without consumers, a new leader may leave the recovery for later.
             if (!queue.reference().isDisturbed() || !queue.checker().consumers().isEmpty()) {
                 queue.reference().rested();
@@ -300,7 +322,7 @@ final class Scenario {
             return;
         }
         QueueProbe probe = new QueueProbe(simulation, queue);
-        if (!queue.reference().isDisturbed()) {
+        if (!queue.reference().isDisturbed() && !queue.reference().hasExpiries()) {
             withOneOf(channels, probe::requeue);
             probe.publish();
             if (simulation.chance(15)) {
@@ -325,6 +347,7 @@ final class Scenario {
             queue.reference()
                     .messages()
                     .forEach(one -> simulation.check(!one.isOpen(), Invariant.NO_LOSS, queue, "has lost", one));
+            new QueueProbe(simulation, queue).rows();
         }
         clients.forEach(ModelClient::close);
         simulation.runUntilQuiet();

@@ -4,6 +4,7 @@ import static io.millrace.amqp.model.Simulation.MICROS;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.QueueLeader;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
@@ -164,6 +165,11 @@ final class SimulatedBroker {
             @Override
             public Retry retry() {
                 return LeaderClient.standalone(simulation::nanos).retry(queue.shard());
+            }
+
+            @Override
+            public AmqpQueue current(AmqpQueue known) {
+                return queue.declared();
             }
 
             @Override

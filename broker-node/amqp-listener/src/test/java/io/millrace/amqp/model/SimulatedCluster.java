@@ -116,7 +116,12 @@ final class SimulatedCluster {
 
     void finalizeUpgrade() {
         simulation.log("the upgrade is finalized");
-        formats = Formats.THIRD;
+        formats = Formats.FOURTH;
+        metadataChanged();
+    }
+
+    void metadataChanged() {
+        queues.forEach(queue -> queue.reference().rulesChanged());
         image = newImage();
         brokers.forEach(SimulatedBroker::metadataChanged);
     }

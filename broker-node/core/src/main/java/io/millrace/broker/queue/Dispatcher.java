@@ -40,7 +40,13 @@ final class Dispatcher {
         /** A lone consumer waits while messages may return, so that it gets them in order. */
         ORDERED,
         /** As {@link #ORDERED}, and only one consumer is served at a time. */
-        SINGLE_ACTIVE
+        SINGLE_ACTIVE,
+        /** As {@link #SINGLE_ACTIVE}, but the next consumer does not wait for messages that a cancelled one keeps. */
+        CLASSIC_SINGLE_ACTIVE;
+
+        boolean isSingleActive() {
+            return this == SINGLE_ACTIVE || this == CLASSIC_SINGLE_ACTIVE;
+        }
     }
 
     /** Requests memory for a worker that was skipped. */
@@ -78,7 +84,7 @@ final class Dispatcher {
                 first = first == null || goesBefore(worker, first) ? worker : first;
             }
         }
-        boolean isSingle = mode == Mode.SINGLE_ACTIVE;
+        boolean isSingle = mode.isSingleActive();
         if (isSingle && first != active) {
             active = first != null && !othersHaveMessages(first) ? first : null;
         }
@@ -97,7 +103,7 @@ final class Dispatcher {
         if (worker.options().isExclusive() || older.options().isExclusive()) {
             return !older.options().isExclusive();
         }
-        if (mode != Mode.SINGLE_ACTIVE) {
+        if (!mode.isSingleActive()) {
             return false;
         }
         int order = Integer.compare(worker.options().priority(), older.options().priority());
@@ -106,15 +112,11 @@ final class Dispatcher {
 
     /** Messages that were fetched singly do not count. */
     private boolean othersHaveMessages(Worker worker) {
-        int ofOthers = leases.size();
-        for (Worker other : workers.all()) {
-            if (other == worker || other.isFetching()) {
-                ofOthers -= leases.countOf(other);
-            } else if (other.awaitsMessages()) {
-                return true;
-            }
-        }
-        return ofOthers > 0;
+        Predicate<@Nullable Worker> isOther = other -> other == null || (other != worker && !other.isFetching());
+        return workers.all().stream().anyMatch(other -> isOther.test(other) && other.awaitsMessages())
+                || leases.stream()
+                        .filter(lease -> mode != Mode.CLASSIC_SINGLE_ACTIVE || !lease.isKept())
+                        .anyMatch(lease -> isOther.test(lease.holder()));
     }
 
     private boolean awaitsUnclaimedLease() {

@@ -1,7 +1,7 @@
 package io.millrace.broker.queue;
 
 import io.millrace.broker.metadata.image.QueueEntry;
-import io.millrace.broker.metadata.image.QueueLimits;
+import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.source.MessageTerms;
 import io.millrace.broker.queue.source.ReadMemory;
@@ -41,13 +41,7 @@ final class ExpiryUpdate {
         this.source = source;
         this.known = known;
         this.onRead = onRead;
-        this.ttlMillis = ttlOf(queue.settings());
-    }
-
-    /** The longest time to live stands for none in a queue with a dead-letter exchange. */
-    static long ttlOf(QueueEntry.Settings settings) {
-        long ttl = settings.limits().ttlMillis();
-        return ttl == 0 ? QueueLimits.LONGEST_MILLIS : ttl;
+        this.ttlMillis = queue.policy().maxAgeMillis();
     }
 
     /** Whether records wait for their new expiry. None may be assigned meanwhile. */
@@ -57,9 +51,9 @@ final class ExpiryUpdate {
 
     /** Begins the next read, if one is needed. */
     void readOn() {
-        QueueEntry.Settings settings = queue.settings();
-        if (ttlOf(settings) != ttlMillis) {
-            ttlMillis = ttlOf(settings);
+        QueuePolicy policy = queue.policy();
+        if (policy.maxAgeMillis() != ttlMillis) {
+            ttlMillis = policy.maxAgeMillis();
             known.backlog()
                     .waiting()
                     .filter(job -> !known.hasRow(job.offset()))
@@ -71,9 +65,9 @@ final class ExpiryUpdate {
         isReading = true;
         NavigableSet<Long> offsets =
                 outdated.keySet().stream().limit(MAX_AT_ONCE).collect(Collectors.toCollection(TreeSet::new));
-        log.load(memory -> read(offsets, settings, memory), read -> {
+        log.load(memory -> read(offsets, policy.settings(), memory), read -> {
             isReading = false;
-            if (ttlOf(settings) == ttlMillis) {
+            if (policy.maxAgeMillis() == ttlMillis) {
                 apply(read);
                 offsets.headSet(read.end()).forEach(outdated::remove);
             }

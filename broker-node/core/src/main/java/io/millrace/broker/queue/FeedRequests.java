@@ -231,6 +231,10 @@ final class FeedRequests {
         return passedOver;
     }
 
+    boolean areAnswered() {
+        return unanswered.isEmpty();
+    }
+
     /** Fails all counts and purges, since the feed has ended. */
     void close() {
         List.copyOf(unanswered).forEach(Runnable::run);

@@ -1,6 +1,7 @@
 package io.millrace.broker.queue;
 
 import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.source.FoundRecords;
@@ -89,10 +90,10 @@ final class IndexReader {
         if (from == PriorityIndex.NONE) {
             readSizes(known.backlog().unsized(MAX_SIZES));
         } else {
-            QueueEntry.Settings settings = queue.settings();
-            log.load(memory -> read(from, settings, memory), read -> {
+            QueuePolicy policy = queue.policy();
+            log.load(memory -> read(from, policy.settings(), memory), read -> {
                 discard(read);
-                if (queue.hasTtlOf(settings)) {
+                if (queue.hasTtlOf(policy)) {
                     index.limit(ahead.readyCapacity(queue.nanos()));
                     refill(from, read.found());
                 }

@@ -13,6 +13,7 @@ final class Lease {
     private @Nullable Worker holder;
     private long endNanos;
     private int underWay;
+    private boolean isKept;
     private OptionalLong heldUntilNanos = OptionalLong.empty();
 
     /** @param holder null: another leader granted the lease, and the worker is not known */
@@ -50,6 +51,16 @@ final class Lease {
     /** For {@link Leases}. */
     void unclaim() {
         holder = null;
+    }
+
+    /** Notes that a cancelled consumer extends the lease, instead of returning the record. */
+    void keep() {
+        isKept = true;
+    }
+
+    /** Whether a cancelled consumer is still connected, and has chosen to {@link #keep} the record. */
+    boolean isKept() {
+        return isKept && holder != null && holder.isConnected();
     }
 
     /** Keeps the lease until a time at least, even without its worker. */

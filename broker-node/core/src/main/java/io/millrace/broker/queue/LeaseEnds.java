@@ -53,6 +53,12 @@ record LeaseEnds(
         Settled notReady = Settled.failed(log.notReady());
         for (Settling one : wanted) {
             Lease lease = known.leases().get(one.offset());
+            if (lease != null
+                    && one.kind() == Kind.EXTEND
+                    && one.attempt() == lease.attempt()
+                    && !worker.isConsumer()) {
+                lease.keep();
+            }
             if (isAccepted.test(one)) {
                 places.add(results.size());
                 settlements.add(Settlements.wanted(one, lease, known::reason, queue.settings()));

@@ -135,9 +135,9 @@ final class LiveQueue {
         return feeds.memory();
     }
 
-    /** Whether records that were read with some settings have the current time to live. */
-    boolean hasTtlOf(QueueEntry.Settings earlier) {
-        return ExpiryUpdate.ttlOf(earlier) == ExpiryUpdate.ttlOf(settings());
+    /** Whether records that were read under earlier rules have the current time to live. */
+    boolean hasTtlOf(QueuePolicy earlier) {
+        return earlier.maxAgeMillis() == policy.maxAgeMillis();
     }
 
     boolean isOfShareGroup() {
@@ -451,9 +451,7 @@ final class LiveQueue {
         if (now.share().readsUncommitted() != entry.share().readsUncommitted()) {
             feeds.close(); // The next feeds read the log with the new isolation.
         }
-        if (next.isStrict() && next.maxAgeMillis() != policy.maxAgeMillis()) {
-            reload(0); // The records in memory have their former expiry.
-        }
+
         entry = now;
         policy = next;
         turn();

@@ -1,6 +1,6 @@
 package io.millrace.broker.queue;
 
-import io.millrace.broker.metadata.image.QueueEntry;
+import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.source.FoundRecords;
 import io.millrace.broker.queue.source.LogTail;
@@ -124,10 +124,10 @@ final class LogScan {
     void readOn(ReadAhead ahead) {
         tail.begin();
         long from = cursor;
-        QueueEntry.Settings settings = queue.settings();
+        QueuePolicy policy = queue.policy();
         int limit = ahead.isIndexed() || isCatchingUp() ? Integer.MAX_VALUE : ahead.room(queue.nanos());
-        log.load(memory -> source.next(from, limit, settings, memory), read -> {
-            if (queue.hasTtlOf(settings)) {
+        log.load(memory -> source.next(from, limit, policy.settings(), memory), read -> {
+            if (queue.hasTtlOf(policy)) {
                 found(read, ahead);
             } else {
                 tail.end(false);

@@ -137,7 +137,7 @@ public final class PartitionFeed {
 
     private Dispatcher.Mode mode() {
         if (queue.hasSingleActiveConsumer()) {
-            return Dispatcher.Mode.SINGLE_ACTIVE;
+            return queue.policy().isQuorum() ? Dispatcher.Mode.SINGLE_ACTIVE : Dispatcher.Mode.CLASSIC_SINGLE_ACTIVE;
         }
         return isStrict ? Dispatcher.Mode.ORDERED : Dispatcher.Mode.ALL;
     }
@@ -581,6 +581,7 @@ public final class PartitionFeed {
                 && leases.isEmpty()
                 && !isLeasing()
                 && writes.isIdle()
+                && requests.areAnswered()
                 && log.outage().isEmpty() // Operators can see the cause until it has ended.
                 && !appendLease.isOpen(scan.cursor());
     }

@@ -106,6 +106,12 @@ final class QueueLimitEnforcer {
             if (queue.isIndexed()) {
                 trim(queue.deliverable(), now);
             }
+            if (creditSince == NO_CREDIT
+                    && queue.policy().isAlwaysFull()
+                    && place.topic().queueConfig().isExact()) {
+                // A limit of 0 works as a time to live, which the rows of records that were delivered before it lack.
+                retire(Cause.TOO_MANY, backlog.trim(0, Long.MAX_VALUE));
+            }
         }
     }
 

@@ -51,7 +51,7 @@ class LaterWindowTest {
                     window.add(one);
                 }
             }
-            window.limit(random.nextInt(200, 8_000));
+            window.limit(random.nextInt(10) == 0 ? random.nextInt(LaterWindow.MOST) : LaterWindow.MOST);
             if (read != null) {
                 window.read(read);
             }
