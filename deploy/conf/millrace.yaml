@@ -176,6 +176,10 @@ data-directory: /var/lib/millrace
 # All brokers need the same files. Empty means that no link can be created.
 #mirror.sources:
 
+# JSON file with namespaces, topics, exchanges, queues, bindings and policies. At each start, the broker
+# creates those that are missing before it is ready. It replaces and deletes nothing.
+#definitions.file:
+
 # Maximum size of a batch or message, except for AMQP. It is also the upper limit of the topic setting
 # max.batch.bytes.
 #limits.max-batch-bytes: 16MiB

@@ -154,7 +154,7 @@ async function amqpDefinitions(page) {
   await act(buttonIn(page, 'Import'), {
     fields: { 'Definitions file': { name: 'rabbit.json', mimeType: 'application/json', buffer } },
     effect: /1 queue and 1 binding.*user guest/s,
-    command: 'millrace definitions import definitions.json --namespace default',
+    command: 'millrace definitions import definitions.json --all-namespaces',
     picture: 'import',
     staysOpen: true,
   });

@@ -27,8 +27,8 @@ public final class Definitions {
     }
 
     /**
-     * Creates what the definitions contain, and deletes nothing. An item that fails does not stop the import, so check
-     * {@link ImportReport#hasFailures}. An import is safe to repeat.
+     * Creates what the definitions contain, and replaces policies, which can drop messages. An item that fails does not
+     * stop the import, so check {@link ImportReport#hasFailures}. An import is safe to repeat.
      */
     public ImportReport importJson(String json, DefinitionsScope scope) {
         return send(json, scope, false);

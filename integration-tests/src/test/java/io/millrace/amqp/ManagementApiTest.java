@@ -199,15 +199,15 @@ class ManagementApiTest {
     @Test
     void anImportAppliesPoliciesAndListsWhatItSkips() throws Exception {
         String file = """
-                {'users':[{'name':'ann','password_hash':'secret'}], 'vhosts':[{'name':'shop'}],
+                {'users':[{'name':'ann','password_hash':'secret'}], 'vhosts':[{'name':'shop'},{'name':'front'}],
                  'parameters':[{'vhost':'shop','name':'cap','component':'operator_policy',
                   'value':{'pattern':'','definition':[['max-length',3],['delivery-limit',-1]]}}],
                  'policies':[
-                  {'vhost':'/','name':'low','pattern':'.*','definition':{'expires':5}},
-                  {'vhost':'/','name':'high','pattern':'^ord','priority':1,
+                  {'vhost':'front','name':'low','pattern':'.*','definition':{'expires':5000000}},
+                  {'vhost':'front','name':'high','pattern':'^ord','priority':1,
                    'definition':{'max-length':7,'message-ttl':9000,'ha-mode':'all'}}],
                  'exchanges':[{'vhost':'shop','name':'events','type':'topic'}],
-                 'queues':[{'vhost':'/','name':'orders','arguments':{'x-message-ttl':8000}},
+                 'queues':[{'vhost':'front','name':'orders','arguments':{'x-message-ttl':8000}},
                   {'vhost':'shop','name':'orders','type':'quorum','arguments':{'x-queue-type':'undefined'}},
                   {'vhost':'shop','name':'log','arguments':{'x-queue-type':'stream'}}],
                  'bindings':[{'vhost':'shop','source':'events','destination':'orders','destination_type':'queue'},
@@ -216,37 +216,36 @@ class ManagementApiTest {
         String report = api.expect(200, "POST definitions", file);
         assertThat(report)
                 .contains(
-                        "{'bindings':1,'exchanges':1,'queues':2,'vhosts':1}",
+                        "{'bindings':1,'exchanges':1,'policies':3,'queues':2,'topics':0,'vhosts':2}",
                         "'ann'",
-                        "'low'",
                         "ha-mode",
                         "'log'",
                         "events -> log")
                 .doesNotContain("secret");
         assertThat(api.expect(200, "POST definitions", file)).isEqualTo(report);
-        assertThat(api.get("queues?name=orders&columns=arguments"))
-                .isEqualTo("[{'arguments':{'x-max-length':7,'x-message-ttl':8000}},"
-                        + "{'arguments':{'x-max-length':3,'x-queue-type':'quorum'}}]");
-        try (Connection connection = connect()) { // the application knows nothing of the policy
-            connection.createChannel().queueDeclare("orders", true, false, false, Map.of("x-message-ttl", 8000));
-        }
-        assertThat(api.expect(400, "POST definitions", file.replace(":7", ":6")))
-                .contains("x-max-length");
+        api.expect(200, "POST definitions", file.replace(":7", ":6"));
+        assertThat(api.get("definitions/front")).contains("'max-length':6", "'arguments':{'x-message-ttl':8000}");
 
         String exported = api.get("definitions/shop");
         api.expect(201, "PUT vhosts/copy", "");
         api.expect(200, "POST definitions/copy", exported);
-        assertThat(api.get("definitions/copy")).contains("'source':'events'").isEqualTo(exported);
+        assertThat(api.get("definitions/copy"))
+                .contains("'source':'events'", "operator_policy")
+                .isEqualTo(exported);
         api.expect(200, "POST definitions", api.get("definitions"));
     }
 
     @Test
-    void anImportedPolicyOverridesTheOverflowOfQuorumQueuesOnly() throws Exception {
-        api.expect(200, "POST definitions", """
-                {'policies':[{'name':'keep','pattern':'','definition':{'overflow':'reject-publish'}}],
-                 'queues':[{'name':'spill1','arguments':{'x-overflow':'drop-head'}},
-                  {'name':'spill2','arguments':{'x-overflow':'drop-head','x-queue-type':'quorum'}}]}
+    void thePoliciesOfMergedVirtualHostsBecomeArgumentsOfTheirOwnQueues() throws Exception {
+        String report = api.expect(200, "POST definitions/%2F", """
+                {'policies':[{'vhost':'a','name':'keep','pattern':'','definition':{'overflow':'reject-publish'}},
+                  {'vhost':'b','name':'short','pattern':'','priority':1,'definition':{'message-ttl':54321}}],
+                 'queues':[{'vhost':'a','name':'spill1','arguments':{'x-overflow':'drop-head'}},
+                  {'vhost':'a','name':'spill2','arguments':{'x-overflow':'drop-head','x-queue-type':'quorum'}}]}
                 """);
+
+        assertThat(report).contains("merged", "not stored");
+        assertThat(api.get("definitions")).doesNotContain("54321");
         assertThat(api.get("queues?name=spill&columns=arguments.x-overflow"))
                 .isEqualTo("[{'arguments':{'x-overflow':'drop-head'}},{'arguments':{'x-overflow':'reject-publish'}}]");
     }
@@ -261,7 +260,7 @@ class ManagementApiTest {
 
     @Test
     void anImportedQueueIsDeclaredWithoutTheDefaultTypeOfItsVirtualHost() throws Exception {
-        api.expect(200, "POST definitions", """
+        api.expect(200, "POST definitions/%2F", """
                 {'vhosts':[{'name':'/','metadata':{'default_queue_type':'quorum'}}],
                  'queues':[{'vhost':'/','name':'typed','arguments':{'x-queue-type':'quorum'}}]}
                 """);
@@ -356,5 +355,34 @@ class ManagementApiTest {
         api.expect(201, "PUT queues/%2F/survivor", "");
         api.expect(400, "DELETE vhosts/%2F", "");
         api.get("queues/%2F/survivor");
+    }
+
+    @Test
+    void anExportKeepsTheDefaultTypeAndTheTypesOfEarlierQueues() throws Exception {
+        api.expect(201, "PUT vhosts/mixed", "");
+        api.expect(201, "PUT queues/mixed/early", "{'durable':true}");
+        api.expect(204, "PUT vhosts/mixed", "{'default_queue_type':'quorum'}");
+        api.expect(201, "PUT queues/mixed/late", "{'durable':true}");
+        String exported = api.get("definitions");
+        api.expect(200, "POST definitions", exported);
+        api.expect(204, "DELETE vhosts/mixed", "");
+
+        api.expect(200, "POST definitions", exported);
+
+        assertThat(api.get("vhosts/mixed?columns=default_queue_type")).contains("quorum");
+        assertThat(api.get("queues/mixed?columns=type")).isEqualTo("[{'type':'classic'},{'type':'quorum'}]");
+    }
+
+    @Test
+    void theWorkAndTheReportOfAnImportAreBounded() throws Exception {
+        String policy = "{'name':'p','pattern':'" + "a|".repeat(500) + "'}";
+        assertThat(api.expect(400, "POST definitions", "{'policies':[" + (policy + ",").repeat(300) + policy + "]}"))
+                .contains("characters in total");
+        assertThat(api.expect(
+                        200,
+                        "POST definitions",
+                        "{'users':[" + "{},".repeat(50_000) + "{}],'exchanges':[{'name':'odd','type':'odd'}]}"))
+                .hasSizeLessThan(200_000)
+                .contains("49001 more", "'odd'");
     }
 }

@@ -179,7 +179,7 @@ final class ManagementCommandsIT {
         assertThat(run(0, "definitions import", PikaPrograms.FOLDER.resolve("definitions.json")))
                 .contains("3 exchanges, 4 queues and 5 bindings", "ha-mode")
                 .containsPattern("skipped +user .*guest");
-        assertThat(run(0, "queue stats orders --namespace shop")).contains("'x-max-length':2");
+        assertThat(run(0, "definitions export --namespace shop")).contains("'max-length'");
 
         String exported = run(0, "definitions export --namespace shop");
         assertThat(exported).contains("invoices").doesNotContain("Aufträge");

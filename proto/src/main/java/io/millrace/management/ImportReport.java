@@ -6,10 +6,25 @@ import java.util.List;
  * The result of an import. The numbers include equivalent objects that existed.
  *
  * @param created how many of the counted objects are new
- * @param skipped all that the file contains and that was not applied
+ * @param skipped what the file contains and was not applied; entries of the kind {@code items} count the rest of a long list
+ * @param policies the stored policies and operator policies
+ * @param droppedMessages an upper bound of the waiting messages that those policies drop or dead-letter
  */
 public record ImportReport(
-        int namespaces, int exchanges, int queues, int bindings, int created, List<Skipped> skipped) {
+        int namespaces,
+        int exchanges,
+        int queues,
+        int bindings,
+        int created,
+        List<Skipped> skipped,
+        int topics,
+        int policies,
+        long droppedMessages) {
+    /** Creates a report without topics and policies. */
+    public ImportReport(int namespaces, int exchanges, int queues, int bindings, int created, List<Skipped> skipped) {
+        this(namespaces, exchanges, queues, bindings, created, skipped, 0, 0, 0);
+    }
+
     /**
      * @param kind such as {@code user}, {@code policy} or {@code queue}
      * @param vhost as in the file; empty if the item has none

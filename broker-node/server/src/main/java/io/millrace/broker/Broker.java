@@ -12,6 +12,7 @@ import io.millrace.broker.start.BackgroundWork;
 import io.millrace.broker.start.BalanceParts;
 import io.millrace.broker.start.ClusterRole;
 import io.millrace.broker.start.CoreParts;
+import io.millrace.broker.start.DeclaredResources;
 import io.millrace.broker.start.Host;
 import io.millrace.broker.start.Listeners;
 import io.millrace.broker.start.MirrorParts;
@@ -51,6 +52,7 @@ public final class Broker implements RunningBroker {
     private final CountDownLatch closed = new CountDownLatch(1);
 
     private Broker(BrokerConfig config, Environment environment, StartedParts parts, boolean isEmbedded) {
+        DeclaredResources declared = DeclaredResources.read(config);
         host = Host.open(config, environment, parts);
         StoreAccess store = StoreAccess.open(host);
         role = ClusterRole.open(host, store == null ? BlockSource.NONE : store.buffer());
@@ -63,7 +65,8 @@ public final class Broker implements RunningBroker {
         TieringParts tiering = TieringParts.start(host, role, core, store);
         tieredStorage = tiering.storage();
         MirrorParts mirrors = MirrorParts.start(host, role, core);
-        listeners = Listeners.open(host, role, core, active, balance, tieredStorage, mirrors.mirroring(), isEmbedded);
+        listeners = Listeners.open(
+                host, role, core, active, balance, tieredStorage, mirrors.mirroring(), declared, isEmbedded);
         active.register(listeners.entry(), tiering.registration()::registerOrFail, refusal::complete);
         BackgroundWork.start(host, role, core);
         tiering.whenRegistered().run();
@@ -72,6 +75,7 @@ public final class Broker implements RunningBroker {
 
         listeners.grpc().started(active::isRegistered);
         active.serving();
+        declared.apply(host, role, active, listeners.definitions());
         parts.onStop("readiness", host.readiness()::stopping);
         firstLogin = listeners.firstLogin(host);
         new OpenWarning(config, host.tls().level(), host.tls().isOn(), listeners.ports()).start(core.tasks());

@@ -1,6 +1,7 @@
 package io.millrace.cli.definitions;
 
 import io.millrace.cli.command.CliException;
+import io.millrace.cli.command.Confirmation;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.WholeInput;
@@ -9,6 +10,7 @@ import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
 import io.millrace.management.ImportReport;
 import java.io.IOException;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -16,10 +18,10 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "import",
-        header = "Create the exchanges, queues and bindings of a definitions file.",
-        description = "Virtual hosts become namespaces, and policies become arguments of the queues in the file."
-                + " Users and permissions are not imported. Lists everything that was skipped, and exits with 5 if an"
-                + " item failed. An import deletes nothing, and is safe to repeat.",
+        header = "Create the resources of a definitions file.",
+        description = "Creates namespaces, topics, exchanges, queues and bindings, and creates or replaces policies."
+                + " Users and permissions are not imported. Warns about everything that was skipped, and exits with 5 if"
+                + " an item failed. An import is safe to repeat.",
         footer = {
             "",
             "Examples:",
@@ -36,22 +38,61 @@ final class DefinitionsImportCommand extends ListingCommand {
     @Option(names = "--dry-run", description = "Preview the import without applying it.")
     private boolean isDryRun;
 
+    @Option(names = "--strict", description = "Change nothing and exit with 5 if any item would be skipped or fail.")
+    private boolean isStrict;
+
+    @Option(
+            names = {"-y", "--yes"},
+            description =
+                    "Do not prompt before dropping messages or merging virtual hosts. Without a terminal, there is no prompt.")
+    private boolean yes;
+
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
         String json = WholeInput.text(file, terminal);
-        ImportReport report = isDryRun
-                ? client.definitions().previewJson(json, scope.of(client))
-                : client.definitions().importJson(json, scope.of(client));
+        boolean mayPrompt = !yes && !file.equals("-") && Confirmation.isPossible(terminal);
+        if (isDryRun || isStrict || mayPrompt) {
+            ImportReport preview = client.definitions().previewJson(json, scope.of(client));
+            isDryRun |= isStrict && !preview.skipped().isEmpty();
+            if (isDryRun) {
+                return finish(preview);
+            }
+            if (mayPrompt && !isConfirmed(preview)) {
+                printError("Nothing was imported.");
+                return ExitCode.FAILURE;
+            }
+        }
+        return finish(client.definitions().importJson(json, scope.of(client)));
+    }
+
+    private boolean isConfirmed(ImportReport preview) throws IOException {
+        List<String> risks = ImportWarnings.risks(preview);
+        risks.forEach(this::warn);
+        return risks.isEmpty() || Confirmation.isTyped(terminal, "Type yes to import the file", "yes");
+    }
+
+    private void warn(String warning) {
+        terminal.err().println("warning: " + warning);
+    }
+
+    private ExitCode finish(ImportReport report) {
         if (isForScripts()) {
             printValue(report);
         } else {
             printReport(report);
         }
+        ImportWarnings.all(report).forEach(this::warn);
         if (report.hasFailures()) {
             throw new CliException(
                     ExitCode.REFUSED,
                     "the import " + (isDryRun ? "would be" : "is")
                             + " incomplete; correct the items that failed, and repeat it");
+        }
+        if (isStrict && !report.skipped().isEmpty()) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    (isDryRun ? "nothing was imported" : "the import is incomplete")
+                            + "; correct or remove the skipped items, or omit --strict");
         }
         return ExitCode.OK;
     }
@@ -61,6 +102,10 @@ final class DefinitionsImportCommand extends ListingCommand {
                 + Figures.count(report.exchanges(), "exchange") + ", " + Figures.count(report.queues(), "queue")
                 + " and " + Figures.count(report.bindings(), "binding") + " (" + Figures.count(report.created())
                 + " new)");
+        if (report.topics() + report.policies() > 0) {
+            print("with " + Figures.count(report.topics(), "topic") + " and " + Figures.count(report.policies())
+                    + (report.policies() == 1 ? " policy" : " policies"));
+        }
         if (report.skipped().isEmpty()) {
             return;
         }

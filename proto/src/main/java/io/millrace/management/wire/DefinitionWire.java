@@ -82,7 +82,10 @@ public final class DefinitionWire {
                 .setExchanges(report.exchanges())
                 .setQueues(report.queues())
                 .setBindings(report.bindings())
-                .setCreated(report.created());
+                .setCreated(report.created())
+                .setTopics(report.topics())
+                .setPolicies(report.policies())
+                .setDroppedMessages(report.droppedMessages());
         for (ImportReport.Skipped item : report.skipped()) {
             wire.addSkippedBuilder()
                     .setKind(item.kind())
@@ -153,7 +156,10 @@ public final class DefinitionWire {
                 wire.getQueues(),
                 wire.getBindings(),
                 wire.getCreated(),
-                skipped);
+                skipped,
+                wire.getTopics(),
+                wire.getPolicies(),
+                wire.getDroppedMessages());
     }
 
     private static QueueDefinition.Kind kind(AmqpQueueInfo wire) {

@@ -83,7 +83,8 @@ record ClusterEndpoints(int self, Core core, Messaging messaging, ClusterHealth 
     private Map<String, Object> vhost(Caller caller) {
         QueueStatistics totals = totals(caller);
         Map<String, Object> json = new HashMap<>(StatusFormat.counts(totals));
-        json.put("name", caller.namespace().vhost());
+        json.putAll(DefinitionFormat.vhost(
+                caller.namespace(), core.namespaces().policies().defaultQueueType(caller)));
         json.put("message_stats", StatusFormat.rates(totals));
         json.put("tracing", false);
         return json;

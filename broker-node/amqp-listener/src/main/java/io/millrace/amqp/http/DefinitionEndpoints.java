@@ -40,7 +40,12 @@ record DefinitionEndpoints(Definitions definitions) {
                         "queues",
                         report.queues(),
                         "bindings",
-                        report.bindings()));
+                        report.bindings(),
+                        "topics",
+                        report.topics(),
+                        "policies",
+                        report.policies()));
+        json.put("dropped_messages", report.droppedMessages());
         json.put(
                 "skipped",
                 Lists.transform(

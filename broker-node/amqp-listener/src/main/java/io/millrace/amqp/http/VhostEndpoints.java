@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.manage.DefinitionFormat;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.topic.Topics;
@@ -29,7 +30,13 @@ record VhostEndpoints(Core core, ToIntFunction<Caller> groupCount, LongSupplier 
 
     private ApiResponse create(ApiRequest request) {
         Namespace namespace = Namespace.ofVhost(request.name());
-        return ApiResponse.declared(core.namespaces().createIfMissing(request.caller(), namespace));
+        String type = DefinitionFormat.defaultQueueType(request.json());
+        boolean isNew = core.namespaces().createIfMissing(request.caller(), namespace);
+        // A type that cannot be stored is ignored, because earlier releases accepted any.
+        if (DefinitionFormat.QUEUE_TYPES.contains(type) && core.namespaces().policies().isAvailable()) {
+            core.namespaces().policies().setDefaultQueueType(request.caller().in(namespace), type);
+        }
+        return ApiResponse.declared(isNew);
     }
 
     /** Deletes the AMQP queues too, as RabbitMQ does. Data of other protocols prevents the whole deletion. */

@@ -1,9 +1,13 @@
 package io.millrace.broker.manage;
 
 import io.millrace.broker.name.Namespace;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
 import io.millrace.management.BindingDefinition;
 import io.millrace.management.ExchangeDefinition;
+import io.millrace.management.PolicyDefinition;
 import io.millrace.management.QueueDefinition;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -18,9 +22,64 @@ public final class DefinitionFormat {
     /** The version that tools see. 4.0 and newer would promise that there is no prefetch for a whole channel. */
     public static final String RABBITMQ_VERSION = "3.13.0";
 
+    public static final Set<String> QUEUE_TYPES = Set.of("classic", "quorum");
+
     private static final String POLICY_ARGUMENTS = "policy_arguments";
 
+    private static final String DEFAULT_TYPE = "default_queue_type";
+    private static final String OPERATOR_POLICY = "operator_policy";
+
     private DefinitionFormat() {}
+
+    /** Returns the default queue type of a virtual host, or an empty string if it names none. */
+    public static String defaultQueueType(JsonFields vhost) {
+        Object nested =
+                vhost.values().get("metadata") instanceof Map<?, ?> metadata ? metadata.get(DEFAULT_TYPE) : null;
+        for (Object value : Arrays.asList(vhost.values().get(DEFAULT_TYPE), nested)) {
+            if (value instanceof String type && !type.equals("undefined")) {
+                return type;
+            }
+        }
+        return "";
+    }
+
+    /** Fails with INVALID_CONFIG unless a result of {@link #defaultQueueType} is supported. */
+    static void checkDefaultQueueType(String type) {
+        if (!type.isEmpty() && !QUEUE_TYPES.contains(type)) {
+            throw Faults.failed(
+                    ErrorCode.INVALID_CONFIG, DEFAULT_TYPE, "'" + DEFAULT_TYPE + "' must be classic or quorum.");
+        }
+    }
+
+    public static Map<String, Object> vhost(Namespace namespace, String defaultQueueType) {
+        return new HashMap<>(Map.of(
+                "name",
+                namespace.vhost(),
+                DEFAULT_TYPE,
+                defaultQueueType,
+                "metadata",
+                Map.of(DEFAULT_TYPE, defaultQueueType)));
+    }
+
+    static boolean isOperatorPolicy(JsonFields parameter) {
+        return OPERATOR_POLICY.equals(parameter.values().get("component"));
+    }
+
+    static PolicyDefinition operatorPolicy(JsonFields parameter) {
+        return PolicyFormat.policy(
+                PolicyDefinition.Kind.OPERATOR, parameter.text("name"), new JsonFields(parameter.table("value")));
+    }
+
+    /** Returns an operator policy as an item of the section {@code parameters}. */
+    static Map<String, @Nullable Object> parameter(Namespace namespace, PolicyDefinition policy) {
+        Map<String, @Nullable Object> value = PolicyFormat.json(namespace, policy);
+        Map<String, @Nullable Object> json = new HashMap<>();
+        json.put("component", OPERATOR_POLICY);
+        json.put("vhost", value.remove("vhost"));
+        json.put("name", value.remove("name"));
+        json.put("value", value);
+        return json;
+    }
 
     public static ExchangeDefinition exchange(String name, JsonFields json) {
         return new ExchangeDefinition(

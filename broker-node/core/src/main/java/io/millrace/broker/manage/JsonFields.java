@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The typed fields of a JSON object. Booleans and numbers may be strings, as {@code rabbitmqadmin} sends them. A
- * missing field or a wrong type is INVALID_REQUEST.
+ * missing field or a wrong type is INVALID_REQUEST, with the field as its resource.
  */
 public record JsonFields(Map<String, @Nullable Object> values) {
     public boolean has(String name) {
@@ -92,6 +92,6 @@ public record JsonFields(Map<String, @Nullable Object> values) {
     }
 
     private static FaultException invalid(String name, String expected) {
-        return Faults.invalid("", "'" + name + "' must be " + expected + ".");
+        return Faults.invalid(name, "'" + name + "' must be " + expected + ".");
     }
 }

@@ -2,14 +2,17 @@ package io.millrace.broker.manage;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonStreamContext;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import com.google.protobuf.ByteString;
 import io.millrace.common.Faults;
+import io.millrace.error.FaultException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -50,14 +53,22 @@ public final class JsonValues {
 
     /** Does the same for a text in UTF-8 or UTF-16. */
     public static Map<String, @Nullable Object> parseObject(byte[] json) {
+        return parseObject(json, false);
+    }
+
+    /** @param refusesDuplicates whether a repeated name in an object is an error; otherwise its last value counts */
+    static Map<String, @Nullable Object> parseObject(byte[] json, boolean refusesDuplicates) {
         try (JsonParser parser = FACTORY.copy().createParser(json)) { // a factory retains the names that it has read
+            parser.configure(JsonParser.Feature.STRICT_DUPLICATE_DETECTION, refusesDuplicates);
             if (parser.nextToken() == JsonToken.START_OBJECT) {
                 Map<String, @Nullable Object> object = object(parser);
                 if (parser.nextToken() == null) {
                     return object;
                 }
             }
-            throw Faults.invalid("", "Invalid JSON: expected exactly one object.");
+            throw invalid(
+                    parser.currentLocation(),
+                    parser.hasCurrentToken() ? "expected exactly one object." : "the text is empty.");
         } catch (StreamConstraintsException e) {
             throw Faults.invalid(
                     "",
@@ -65,14 +76,52 @@ public final class JsonValues {
                             + " tokens (names, values and brackets) and " + MAX_DEPTH
                             + " levels. Split a large definitions file, and import each part.");
         } catch (JsonEOFException e) {
-            throw Faults.invalid("", "Invalid JSON: the text ends inside a value.");
+            throw invalid(e.getLocation(), "the text ends inside a value.");
         } catch (JsonProcessingException e) {
-            String line =
-                    e.getLocation() == null ? "" : " in line " + e.getLocation().getLineNr();
-            throw Faults.invalid("", "Invalid JSON" + line + ": " + e.getOriginalMessage());
+            throw invalid(e.getLocation(), cause(e.getOriginalMessage()));
         } catch (IOException e) {
             throw Faults.invalid("", "Invalid JSON: " + e.getMessage());
         }
+    }
+
+    private static FaultException invalid(@Nullable JsonLocation location, String cause) {
+        return Faults.invalid(
+                "", "Invalid JSON" + (location == null ? "" : " in line " + location.getLineNr()) + ": " + cause);
+    }
+
+    /** Returns a message of the parser without the parts that only programmers can use. */
+    private static String cause(String message) {
+        return message.startsWith("Invalid UTF-8")
+                ? "the text is not UTF-8, or has a typographic quote or space outside a string. Save it as plain UTF-8 text."
+                : message.replaceFirst("(?s)( \\(for \\w+ starting at | \\(not recognized as one |: enable `).*", "");
+    }
+
+    /** Returns the line of the value at a path of names and indexes, or else that of the closest value around it. */
+    static int lineOf(byte[] json, List<String> path) {
+        int line = 1;
+        int depth = 0;
+        try (JsonParser parser = FACTORY.copy().createParser(json)) {
+            boolean isInside = parser.nextToken().isStructStart();
+            while (isInside && depth < path.size() && !parser.nextValue().isStructEnd()) {
+                boolean hasChildren = parser.currentToken().isStructStart();
+                JsonStreamContext parent =
+                        hasChildren ? parser.getParsingContext().getParent() : parser.getParsingContext();
+                if (path.get(depth)
+                        .equals(
+                                parent.inArray()
+                                        ? Integer.toString(parent.getCurrentIndex())
+                                        : parent.getCurrentName())) {
+                    line = parser.currentTokenLocation().getLineNr();
+                    depth++;
+                    isInside = hasChildren;
+                } else {
+                    parser.skipChildren();
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("failed to parse a valid text again", e);
+        }
+        return line;
     }
 
     private static Map<String, @Nullable Object> object(JsonParser parser) throws IOException {

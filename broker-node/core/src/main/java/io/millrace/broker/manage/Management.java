@@ -1,25 +1,34 @@
 package io.millrace.broker.manage;
 
 import io.millrace.broker.metadata.topic.NamespaceAdmin;
+import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.net.ClientSockets;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
 
 /**
  * The entry to the management operations. They block, and throw {@link io.millrace.error.FaultException}. Thread
  * safe.
  */
 public final class Management {
+    /** A large import takes up to 50 MB of heap, and one of the threads that the health checks need too. */
+    private static final int LARGE_IMPORTS = 2;
+
+    private final Semaphore largeImports = new Semaphore(LARGE_IMPORTS);
+    private final Topics topics;
     private final BrokerSurvey survey;
     private final BrokerDirectory brokers;
     private final Clients clients;
     private final NamespaceAdmin namespaces;
     private final Executor executor;
 
-    public Management(BrokerSurvey survey, ClientSockets sockets, NamespaceAdmin namespaces, Executor executor) {
+    public Management(
+            BrokerSurvey survey, ClientSockets sockets, NamespaceAdmin namespaces, Topics topics, Executor executor) {
         this.survey = survey;
         this.brokers = new BrokerDirectory(survey);
         this.clients = new Clients(survey, sockets);
         this.namespaces = namespaces;
+        this.topics = topics;
         this.executor = executor;
     }
 
@@ -41,6 +50,7 @@ public final class Management {
     }
 
     public Definitions definitions(Messaging messaging) {
-        return new Definitions(messaging, namespaces);
+        return new Definitions(
+                messaging, namespaces, topics, new Policies(namespaces.policies(), messaging), largeImports);
     }
 }

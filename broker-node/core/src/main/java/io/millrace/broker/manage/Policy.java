@@ -1,9 +1,7 @@
 package io.millrace.broker.manage;
 
 import io.millrace.broker.name.NamePattern;
-import io.millrace.broker.name.Namespace;
-import io.millrace.common.Faults;
-import io.millrace.error.FaultException;
+import io.millrace.management.PolicyDefinition;
 import io.millrace.management.QueueDefinition;
 import java.util.Comparator;
 import java.util.List;
@@ -14,14 +12,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A policy of a definitions file, which an import converts to queue arguments by RabbitMQ's rules. Immutable. */
-record Policy(
-        Namespace namespace,
-        String name,
-        NamePattern pattern,
-        String applyTo,
-        int priority,
-        Map<String, @Nullable Object> definition) {
+/** A policy that cannot be stored. An import converts it to queue arguments by RabbitMQ's rules. Immutable. */
+record Policy(NamePattern pattern, String applyTo, int priority, Map<String, @Nullable Object> definition) {
     /** The lower value of the policy and the argument applies. */
     private static final Set<String> LIMITS =
             Set.of("message-ttl", "expires", "max-length", "max-length-bytes", "delivery-limit");
@@ -32,36 +24,23 @@ record Policy(
 
     private static final Set<String> QUORUM_ONLY = Set.of("delivery-limit", "dead-letter-strategy");
 
-    static Policy of(Namespace namespace, String name, JsonFields json) {
-        try {
-            return new Policy(
-                    namespace,
-                    name,
-                    new NamePattern(json.text("pattern"), false),
-                    json.text("apply-to", "all"),
-                    json.number("priority", 0),
-                    json.table("definition"));
-        } catch (FaultException e) {
-            throw Faults.invalid(
-                    "policy/" + name,
-                    "Policy '" + name + "' is invalid, so nothing was imported. "
-                            + e.fault().message());
-        }
+    static Policy of(PolicyDefinition policy) {
+        Map<String, @Nullable Object> supported = new TreeMap<>(policy.definition());
+        supported.keySet().removeIf(key -> !isSupported(key));
+        return new Policy(new NamePattern(policy.pattern(), false), policy.applyTo(), policy.priority(), supported);
     }
 
-    /** Returns the matching policy with the highest priority. A queue has at most one. */
-    static Optional<Policy> choose(List<Policy> policies, Namespace namespace, QueueDefinition queue) {
+    /** Returns the matching policy with the highest priority. Every policy uses some of the budget. */
+    static Optional<Policy> choose(List<Policy> policies, QueueDefinition queue, NamePattern.Budget budget) {
         List<String> targets = List.of("all", "queues", queue.type() + "_queues");
         return policies.stream()
-                .filter(policy -> policy.namespace.equals(namespace)
-                        && targets.contains(policy.applyTo)
-                        && policy.pattern.isFoundIn(queue.name()))
+                .filter(policy -> policy.pattern.isFoundIn(queue.name(), budget) && targets.contains(policy.applyTo))
                 .max(Comparator.comparingInt(Policy::priority));
     }
 
     /** Returns the keys that have no queue argument. */
-    List<String> unsupportedKeys() {
-        return definition.keySet().stream()
+    static List<String> unsupportedKeys(PolicyDefinition policy) {
+        return policy.definition().keySet().stream()
                 .filter(key -> !isSupported(key))
                 .sorted()
                 .toList();
@@ -94,6 +73,6 @@ record Policy(
             return definition.containsKey("dead-letter-exchange")
                     || queue.arguments().containsKey("x-dead-letter-exchange");
         }
-        return isSupported(key) && (queue.type().equals("quorum") || !QUORUM_ONLY.contains(key));
+        return queue.type().equals("quorum") || !QUORUM_ONLY.contains(key);
     }
 }

@@ -96,4 +96,9 @@ public record Access(Supplier<AccessImage> image, Function<QualifiedName, List<S
         User user = user(caller);
         return caller.user().equals(LOCAL_ADMINISTRATOR) || (user != null && user.isAdministrator());
     }
+
+    boolean hasAnyPermission(Caller caller) {
+        User user = user(caller);
+        return isAdministrator(caller) || (user != null && image.get().rules().allowsAnywhere(user.subjects()));
+    }
 }

@@ -149,6 +149,11 @@ public record Caller(
         return new Change(this, operation, resource);
     }
 
+    /** Whether the caller is an administrator, or a rule allows it something in any namespace. */
+    public boolean hasAnyPermission() {
+        return access == null || access.hasAnyPermission(this);
+    }
+
     public boolean isAdministrator() {
         return access == null || access.isAdministrator(this);
     }

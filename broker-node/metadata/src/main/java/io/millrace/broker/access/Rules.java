@@ -140,4 +140,9 @@ public final class Rules {
         }
         return length;
     }
+
+    /** Whether a rule of any namespace allows one of these subjects something. */
+    boolean allowsAnywhere(Set<String> subjects) {
+        return allowed.keySet().stream().anyMatch(namespace -> allowsAny(subjects, namespace));
+    }
 }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * default of each setting. {@link ConfigLoader} creates a value from the file, the environment and the command line.
  *
  * @param mirrorSources the directory with the files of the sources of links; null: there is none
+ * @param definitionsFile the resources to create at the start; null: there are none
  * @param machine determines the sizes that have no setting
  * @param shown all settings as operators see them, without secrets
  */
@@ -29,6 +30,7 @@ public record BrokerConfig(
         Storage storage,
         BackupConfig backup,
         @Nullable Path mirrorSources,
+        @Nullable Path definitionsFile,
         Limits limits,
         Defaults defaults,
         Kafka kafka,

@@ -201,6 +201,7 @@ public final class ConfigLoader {
                         value(Settings.BACKUP_RETENTION),
                         value(Settings.BACKUP_VERIFY_INTERVAL)),
                 value(Settings.MIRROR_SOURCES).isEmpty() ? null : absolute(value(Settings.MIRROR_SOURCES)),
+                value(Settings.DEFINITIONS_FILE).isEmpty() ? null : absolute(value(Settings.DEFINITIONS_FILE)),
                 new BrokerConfig.Limits(
                         Math.toIntExact(value(Settings.MAX_BATCH_BYTES)),
                         Math.toIntExact(valueOrComputed(Settings.AMQP_MAX_MESSAGE_BYTES, automaticAmqpBodyBytes())),

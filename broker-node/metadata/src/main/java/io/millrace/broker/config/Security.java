@@ -41,6 +41,7 @@ public enum Security {
                 config.storage(),
                 config.backup(),
                 config.mirrorSources(),
+                config.definitionsFile(),
                 config.limits(),
                 config.defaults(),
                 config.kafka(),

@@ -586,6 +586,11 @@ public final class Settings {
             "",
             "Directory with a Kafka client properties file, NAME.properties, for each cluster that links may copy from."
                     + " All brokers need the same files. Empty means that no link can be created.");
+    public static final Setting<String> DEFINITIONS_FILE = Setting.text(
+            "definitions.file",
+            "",
+            "JSON file with namespaces, topics, exchanges, queues, bindings and policies. At each start, the broker creates"
+                    + " those that are missing before it is ready. It replaces and deletes nothing.");
     public static final Setting<Duration> STOP_GRACE = Setting.duration(
             "stop.grace",
             Duration.ZERO,
@@ -639,6 +644,7 @@ public final class Settings {
             BACKUP_RETENTION,
             BACKUP_VERIFY_INTERVAL,
             MIRROR_SOURCES,
+            DEFINITIONS_FILE,
             MAX_BATCH_BYTES,
             MAX_RESPONSE_BYTES,
             BYTES_IN_FLIGHT,

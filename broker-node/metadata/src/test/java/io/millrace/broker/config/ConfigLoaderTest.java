@@ -40,6 +40,7 @@ final class ConfigLoaderTest {
                                 2, true, 256L << 20, 1L << 30, 32L << 20, 32L << 20, 8L << 20, Duration.ofDays(1)),
                         new BackupConfig(null, null, Duration.ofMinutes(1), Duration.ofDays(7), Duration.ofHours(1)),
                         null,
+                        null,
                         new BrokerConfig.Limits(
                                 16 << 20,
                                 64 << 20,

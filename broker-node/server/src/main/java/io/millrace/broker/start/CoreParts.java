@@ -258,6 +258,7 @@ public record CoreParts(
                         new BrokerSurvey(view::image, role.leaders(), role::isReachable, nanos),
                         host.sockets(),
                         namespaces,
+                        topics,
                         parts.pool("management", MANAGEMENT_THREADS)),
                 authentication.logins(),
                 authentication.clientLogins(),

@@ -14,6 +14,7 @@ import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.group.GroupWatch;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.login.AdminToken;
+import io.millrace.broker.manage.Definitions;
 import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -47,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * @param ports gRPC, HTTP, and then those of AMQP and Kafka
  * @param entry the addresses that this broker registers in the metadata
  */
-public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry) {
+public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry, Definitions definitions) {
     private static final int ADMISSION_THREADS = 4;
     private static final int CONSOLE_THREADS = 6;
 
@@ -59,12 +60,13 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
             BalanceParts balance,
             TieredStorage tiered,
             Mirroring mirroring,
+            DeclaredResources declared,
             boolean isEmbedded) {
         BrokerConfig.Listen listen = host.config().listen();
         Core core = built.core();
         History history = new History();
         BrokerConfig config = Security.resolved(host.config(), host.tls().level());
-        FrontEndContext context = context(host, built, active, isEmbedded);
+        FrontEndContext context = context(host, built, active, declared, isEmbedded);
         AmqpListener amqp = host.parts().add("AMQP listener", new AmqpListener(config, core, context));
         GrpcServer grpc = startGrpc(host, built, active, balance, tiered, mirroring, amqp.messaging(), history);
         core.logins()
@@ -96,7 +98,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
         sample(host, core, role.own(), history);
         host.sockets().startSampling(built.tasks());
         // Set last, so that a script that waits for /readyz finds every port open and the admin token written.
-        host.readiness().by(() -> readiness(role.own().shards(), active));
+        host.readiness().by(() -> readiness(role.own().shards(), active, declared));
         BrokerEntry entry = BrokerEntry.of(
                         host.brokerId(),
                         role.own().incarnation(),
@@ -107,7 +109,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 .requiring(host.tls().level())
                 .with(advertised);
         core.management().brokers().publish(new OwnDetails(host, ports, entry).describe());
-        return new Listeners(grpc, List.copyOf(ports), entry);
+        return new Listeners(grpc, List.copyOf(ports), entry, core.management().definitions(amqp.messaging()));
     }
 
     private static int advertisedPort(BrokerConfig.Listen listen, GrpcServer grpc) {
@@ -197,7 +199,8 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 grpc.methods(), channels, listen.consoleHosts(), host.parts().pool("console", CONSOLE_THREADS));
     }
 
-    private static FrontEndContext context(Host host, CoreParts built, ClusterRole.Active active, boolean isEmbedded) {
+    private static FrontEndContext context(
+            Host host, CoreParts built, ClusterRole.Active active, DeclaredResources declared, boolean isEmbedded) {
         return new FrontEndContext(
                 active.health(),
                 built.leaders(),
@@ -208,7 +211,8 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 host.sockets(),
                 host.readiness(),
                 // Outdated metadata would reject valid logins, which Kafka's and RabbitMQ's clients do not retry.
-                port -> host.connectionLimit(port).acceptingWhile(active::isRegistered),
+                port -> host.connectionLimit(port)
+                        .acceptingWhile(() -> active.isRegistered() && declared.admitsClients()),
                 built.calls(),
                 built.readers(),
                 built.timers(),
@@ -243,10 +247,13 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 .start(tasks);
     }
 
-    private static Readiness.State readiness(OpenShards shards, ClusterRole.Active active) {
+    private static Readiness.State readiness(OpenShards shards, ClusterRole.Active active, DeclaredResources declared) {
         List<String> reasons = new ArrayList<>();
         shards.quarantined().forEach((id, why) -> reasons.add("shard/" + id + " is quarantined: " + why));
         reasons.addAll(active.unreadyReasons());
+        if (!declared.isApplied()) {
+            reasons.add("definitions.file is not applied yet");
+        }
         int ready = (int) shards.ids().stream().filter(active::isReady).count();
         return new Readiness.State(ready, shards.ids().size(), 0, reasons);
     }

@@ -132,19 +132,29 @@ const ALL_NAMESPACES = {
   name: 'all',
   label: 'All namespaces',
   type: 'checkbox',
+  value: 'on',
   hint: 'Each virtual host of the file corresponds to a namespace.',
 };
 
 /** @param {string} all */
-const scopeFlags = (all) => ({ 'all-namespaces': !!all, namespace: !all && session.namespace });
+const scopeFlags = (all) => ({ 'all-namespaces': !!all, namespace: (!all || session.namespace !== 'default') && session.namespace });
 
 /** @type {(exchanges?: number, queues?: number, bindings?: number) => string} */
 const objects = (exchanges = 0, queues = 0, bindings = 0) =>
   `${plural(exchanges, 'exchange')}, ${plural(queues, 'queue')} and ${plural(bindings, 'binding')}`;
 
+/** @param {string} text */
+const warning = (text) => html`<p>${badge('warning', 'bad')} ${text}</p>`;
+
 /** @type {(verb: string, result: Api.ImportDefinitionsResponse) => Content} */
-const importReport = (verb, { exchanges, queues, bindings, created, skipped }) => html`
-  <p>${verb} ${objects(exchanges, queues, bindings)} (${count(created)} new). Nothing is deleted.</p>
+const importReport = (verb, { exchanges, queues, bindings, topics, policies, created, droppedMessages, skipped }) => html`
+  <p>${verb} ${objects(exchanges, queues, bindings)} (${count(created)} new).</p>
+  ${when(topics + policies, () => html`<p>With ${plural(topics, 'topic')} and ${count(policies)} ${policies === 1 ? 'policy' : 'policies'}.</p>`)}
+  ${when(Number(droppedMessages), (n) => warning(`The policies drop or dead-letter up to ${plural(n, 'waiting message')}.`))}
+  ${when(
+    skipped.some(({ kind }) => ['exchange', 'queue', 'binding'].includes(kind)),
+    () => warning('The import skips routes, so their messages may reach no queue.'),
+  )}
   ${when(skipped.length, () =>
     table(skipped, {
       id: 'skipped',
@@ -170,12 +180,17 @@ export const importDefinitions = {
     { name: 'json', label: 'Definitions file', type: 'file', required: true, hint: 'Exported from RabbitMQ or Millrace.' },
     ALL_NAMESPACES,
   ],
-  plan: async ({ json, all }) => ({
-    effect: importReport('Imports', await call('Exchange.ImportDefinitions', { json, allNamespaces: !!all, dryRun: true })),
-    command: command('definitions import', ['definitions.json'], scopeFlags(all)),
-    run: async () => importReport('Imported', await call('Exchange.ImportDefinitions', { json, allNamespaces: !!all })),
-    keepOpen: true,
-  }),
+  async plan({ json, all }) {
+    const preview = await call('Exchange.ImportDefinitions', { json, allNamespaces: !!all, dryRun: true });
+    if (preview.skipped.some(({ kind, failure }) => kind === 'vhost' && !failure))
+      throw new Error('The file has several virtual hosts, which would be merged. Select All namespaces.');
+    return {
+      effect: importReport('Imports', preview),
+      command: command('definitions import', ['definitions.json'], scopeFlags(all)),
+      run: async () => importReport('Imported', await call('Exchange.ImportDefinitions', { json, allNamespaces: !!all })),
+      keepOpen: true,
+    };
+  },
 };
 
 /** @type {Action} */

@@ -1,0 +1,30 @@
+package io.millrace.amqp.manage;
+
+import io.millrace.amqp.queue.Declaration;
+import io.millrace.amqp.route.ExchangeKind;
+import io.millrace.amqp.wire.Names;
+import io.millrace.broker.manage.DefinitionFile;
+import io.millrace.broker.name.TopicName;
+import io.millrace.common.Faults;
+import io.millrace.error.Fault;
+import io.millrace.management.ExchangeDefinition;
+import io.millrace.management.QueueDefinition;
+/** Checks the exchanges and queues of a definitions file before the broker starts. Pure. */
+public final class DeclarationChecks implements DefinitionFile.Checks {
+    @Override
+    public void exchange(ExchangeDefinition exchange) {
+        BlockingCalls.checkEncodable(exchange.arguments(), exchange.name(), exchange.type());
+        var unused = BlockingCalls.translating("type", () -> ExchangeKind.of(exchange.type(), exchange.arguments()));
+    }
+
+    @Override
+    public void queue(QueueDefinition queue) {
+        BlockingCalls.checkEncodable(queue.arguments(), queue.name());
+        Fault fault = TopicName.queueFault(Names.withoutLineBreaks(queue.name()));
+        if (fault != null) {
+            throw Faults.invalid("name", fault.message());
+        }
+        var unused = BlockingCalls.translating(
+                "arguments", () -> Declaration.of(queue.durable(), false, queue.autoDelete(), queue.arguments()));
+    }
+}

@@ -1,0 +1,79 @@
+package io.millrace.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.management.DefinitionsScope;
+import io.millrace.management.ExchangeMessage;
+import io.millrace.testing.FullStage;
+import io.millrace.testkit.MillraceExtension;
+import io.millrace.testkit.Sandbox;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+/** The warnings and confirmations of an import, with a real broker. */
+@Timeout(120)
+@ExtendWith(MillraceExtension.class)
+@FullStage
+class DefinitionsCommandsTest {
+    @TempDir
+    Path directory;
+
+    /** Imports a file, and returns the messages. With an answer, the command has a terminal. */
+    private String run(Sandbox millrace, int exitCode, String json, String answer, String... options)
+            throws IOException {
+        Path file = Files.writeString(directory.resolve("file.json"), json.replace('\'', '"'));
+        FakeTerminal fake = new FakeTerminal();
+        String[] words = Stream.concat(
+                        Stream.of("definitions", "import", file.toString(), "--bootstrap", millrace.bootstrap()),
+                        Stream.of(options))
+                .toArray(String[]::new);
+        assertThat(Main.run(fake.with(answer, Map.of(), !answer.isEmpty()), words))
+                .as(fake.err())
+                .isEqualTo(exitCode);
+        return fake.err();
+    }
+
+    private static String export(Sandbox millrace) {
+        return millrace.client().definitions().exportJson(DefinitionsScope.CLUSTER);
+    }
+
+    @Test
+    void aSkippedRouteFailsOnlyAStrictImport(Sandbox millrace) throws IOException {
+        String name = millrace.name("kept");
+        String json = "{'queues':[{'name':'" + name + "'},{'name':'log','type':'stream'}]}";
+
+        assertThat(run(millrace, 5, json, "", "--strict")).contains("nothing was imported");
+        assertThat(export(millrace)).doesNotContain(name);
+        assertThat(run(millrace, 0, json, "")).contains("warning", "1 queue");
+        assertThat(export(millrace)).contains(name);
+    }
+
+    @Test
+    void droppingMessagesAndMergingAreConfirmedOnATerminal(Sandbox millrace) throws IOException {
+        String name = millrace.name("long");
+        run(millrace, 0, "{'queues':[{'name':'" + name + "'}]}", "no", "--strict");
+        for (int i = 0; i < 3; i++) {
+            millrace.client().exchanges().publish(new ExchangeMessage("", name, new TreeMap<>(), new byte[1]));
+        }
+        String json = "{'policies':[{'name':'tight','pattern':'" + name + "','definition':{'max-length':1}}]}";
+
+        assertThat(run(millrace, 1, json, "no")).contains("2 waiting messages");
+        assertThat(export(millrace)).doesNotContain("tight");
+        assertThat(run(millrace, 0, json, "")).contains("2 waiting messages");
+        assertThat(run(
+                        millrace,
+                        1,
+                        "{'queues':[{'name':'a','vhost':'a'},{'name':'b','vhost':'b'}]}",
+                        "no",
+                        "--namespace",
+                        "default"))
+                .contains("merged");
+    }
+}
