@@ -1,8 +1,13 @@
 #!/usr/bin/env bash
-# Starts a new RabbitMQ cluster of three nodes on loopback. Node i has the AMQP port 15680+i. Needs the package rabbitmq-server.
+# Starts a new RabbitMQ cluster of three nodes on loopback. Node i has the AMQP port 15680+i. Needs the package rabbitmq-server:
+# that of Debian, or that of conda-forge in the environment MR_BENCH_RABBITMQ.
 # shellcheck source=../common.sh
 . "$(dirname "$0")/../common.sh"
 server=/usr/lib/rabbitmq/bin/rabbitmq-server
+if [ -n "${MR_BENCH_RABBITMQ:-}" ]; then
+    prefix="$(realpath "$MR_BENCH_RABBITMQ")"
+    server="$prefix/lib/rabbitmq/sbin/rabbitmq-server" PATH="$prefix/bin:$PATH"
+fi
 [ -x "$server" ] || { echo "$server does not exist. Install the package rabbitmq-server." >&2; exit 1; }
 run="$MR_BENCH_HOME/run/rabbitmq" data="$MR_BENCH_HOME/data/rabbitmq" logs="$MR_BENCH_HOME/logs/rabbitmq"
 kill_nodes rabbitmq
