@@ -3,6 +3,7 @@ package io.millrace.amqp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.primitives.Ints;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -238,5 +240,28 @@ final class PoliciesTest {
         assertThat(run(0, "queue describe q -o json")).contains("OPERATOR_POLICY");
         api.expect(204, "DELETE " + path, "");
         api.expect(404, "DELETE " + path, "");
+    }
+
+    @Test
+    void limitsComeAndGoOnABacklogThatIsNotAllInMemory() throws Exception {
+        declare("q", Map.of());
+        for (int i = 0; i < 8_000; i++) {
+            channel.basicPublish("", "q", null, Ints.toByteArray(i));
+        }
+        channel.waitForConfirmsOrDie();
+        consume("q").take();
+        set("'max-length-bytes':31996,'overflow':'reject-publish'");
+        assertThat(publish("q", "x")).isEmpty();
+        set("'max-length-bytes':26000");
+        await().atMost(PATIENCE).until(() -> channel.messageCount("q"), count -> count == 6_500);
+        run(0, "policy delete p");
+
+        BlockingQueue<Integer> got = new LinkedBlockingQueue<>();
+        connection
+                .createChannel()
+                .basicConsume("q", true, (tag, one) -> got.add(Ints.fromByteArray(one.getBody())), tag -> {});
+        await().atMost(PATIENCE).until(got::size, size -> size >= 6_500);
+        assertThat(List.copyOf(got))
+                .isEqualTo(IntStream.range(1_500, 8_000).boxed().toList());
     }
 }

@@ -174,7 +174,9 @@ final class ApiReference {
         while (true) {
             String name = (around + " " + type).strip();
             if (isBlock(name)) {
-                return "[" + type + "](#" + name.toLowerCase(Locale.ROOT).replace(' ', '-') + ")";
+                // A request or response is shown under its call.
+                String heading = isCallMessage(block(name)) ? name.replaceFirst("(Request|Response)$", "") : name;
+                return "[" + type + "](#" + heading.toLowerCase(Locale.ROOT).replace(' ', '-') + ")";
             }
             if (around.isEmpty()) {
                 return plain(type);

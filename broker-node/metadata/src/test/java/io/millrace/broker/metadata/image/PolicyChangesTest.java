@@ -13,6 +13,7 @@ import io.millrace.broker.metadata.policy.PolicyTarget;
 import io.millrace.broker.metadata.policy.QueueConfig;
 import io.millrace.broker.metadata.policy.StoredPolicy;
 import io.millrace.broker.metadata.replica.ImageParts;
+import io.millrace.broker.metadata.restore.RestoreChanges;
 import io.millrace.broker.metadata.snapshot.MetadataSnapshot;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
@@ -220,5 +221,17 @@ final class PolicyChangesTest {
         put(policy(Kind.OPERATOR, "slow", "(.*a){20}b", 0, Map.of("expires", 1)));
         assertThatThrownBy(() -> image.policies(SHOP).checkName(PolicyTarget.CLASSIC_QUEUE, "a".repeat(60)))
                 .hasMessageContaining("too many steps");
+    }
+
+    @Test
+    void aRestoredQueueGetsTheCurrentPolicies() {
+        ClusterImage without = image;
+        declare("q", Map.of());
+        put(policy(Map.of("max-length", 5)));
+        Topic backedUp = topic("q");
+        image = without;
+        put(policy(Kind.OPERATOR, "cap", "", 0, Map.of("max-length", 9)));
+        image = changed(RestoreChanges.addTopics(image, List.of(backedUp)));
+        assertThat(values("q")).containsExactly("max-length=9 OPERATOR_POLICY");
     }
 }
