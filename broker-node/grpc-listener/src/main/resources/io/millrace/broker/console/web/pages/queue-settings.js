@@ -88,7 +88,7 @@ export const queueSettingsTab = (queue) => (name, signal) => {
           ['Dead letters', target()],
           ['Topic', link(['topic', topic])],
         ]),
-        nativeQueue ? button(editQueue(queue())) : quiet(html`Arguments are fixed. Change limits with a ${link(['policies'], 'policy')}.`),
+        nativeQueue ? button(editQueue(queue())) : quiet('Arguments are fixed. Change limits with a policy.'),
       )}
       ${when(queue().effective, effectiveSection)}
       ${section(
