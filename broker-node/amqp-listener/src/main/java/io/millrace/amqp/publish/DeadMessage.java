@@ -69,6 +69,9 @@ record DeadMessage(AmqpQueue queue, Message message, List<RecordHeader> recordHe
     private List<Target> targets(AmqpExchanges exchanges, String exchange, RoutedMessage letter) {
         try {
             return exchanges.route(exchange, letter).stream()
+                    // Only a binding shows that a user may write to the topic of a share group.
+                    .filter(target -> !exchange.isEmpty()
+                            || target.queue().entry().group().isEmpty())
                     .filter(target -> reason == Reason.REJECTED
                             || !Deaths.isCycle(letter.headers(), target.queue().name()))
                     .toList();

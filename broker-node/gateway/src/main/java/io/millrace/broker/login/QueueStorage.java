@@ -1,8 +1,10 @@
 package io.millrace.broker.login;
 
 import io.millrace.broker.access.Access;
+import io.millrace.broker.access.Access.QueueSource;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
@@ -10,8 +12,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Finds the queue for which the AMQP listener has created a topic. The rules of that queue protect the topic. Its name is
- * {@code amqp-QUEUE-RANDOM}, with the queue's name cut and reduced to the characters of topics. Thread safe.
+ * Relates queues to the topics that store their messages, so that the rules of each protect the other. A topic that the
+ * AMQP listener has created is named {@code amqp-QUEUE-RANDOM}, with the queue's name cut and reduced to the characters
+ * of topics. Thread safe.
  */
 public record QueueStorage(Supplier<ClusterImage> image) {
     /** The number of characters of a queue's name that the name of its topic contains. */
@@ -21,11 +24,10 @@ public record QueueStorage(Supplier<ClusterImage> image) {
     public List<String> queues(QualifiedName name) {
         Topic topic =
                 name.name().startsWith(Access.STORAGE_PREFIX) ? image.get().topic(name) : null;
-        if (topic == null || !topic.queueConfig().isDeclared()) {
+        if (topic == null || !isStorage(topic)) {
             return List.of();
         }
-        String readable = topic.name()
-                .substring(Access.STORAGE_PREFIX.length(), topic.name().lastIndexOf('-'));
+        String readable = readable(topic);
         // Other queues may have been added to the topic, and its own queue may have been deleted without it.
         List<String> own = topic.queues().keySet().stream()
                 .filter(queue -> isReadable(queue, readable))
@@ -35,6 +37,39 @@ public record QueueStorage(Supplier<ClusterImage> image) {
         }
         boolean mayHaveHadOtherName = readable.contains("-") || readable.length() == MAX_READABLE;
         return mayHaveHadOtherName ? List.of(readable, Resource.EVERY_QUEUE.name()) : List.of(readable);
+    }
+
+    /**
+     * Returns the topic of a queue, unless it was created for that queue. {@link Resource#EVERY_QUEUE} has the topics of
+     * all such queues that a dead letter can reach by its routing key.
+     */
+    public List<QueueSource> sources(QualifiedName queue) {
+        if (queue.name().equals(Resource.EVERY_QUEUE.name())) {
+            return image.get().topics().withQueues().stream()
+                    .filter(topic -> topic.namespace().equals(queue.namespace()))
+                    .flatMap(topic -> topic.queues().keySet().stream().flatMap(name -> sources(topic, name).stream()))
+                    .filter(source -> source.group().isEmpty())
+                    .toList();
+        }
+        Topic topic = image.get().queueTopic(queue);
+        return topic == null ? List.of() : sources(topic, queue.name());
+    }
+
+    private static List<QueueSource> sources(Topic topic, String name) {
+        QueueEntry queue = topic.queues().get(name);
+        return queue == null || (isStorage(topic) && isReadable(name, readable(topic)))
+                ? List.of()
+                : List.of(new QueueSource(topic.name(), queue.group()));
+    }
+
+    private static boolean isStorage(Topic topic) {
+        return topic.name().startsWith(Access.STORAGE_PREFIX)
+                && topic.queueConfig().isDeclared();
+    }
+
+    private static String readable(Topic topic) {
+        int start = Access.STORAGE_PREFIX.length();
+        return topic.name().substring(start, Math.max(start, topic.name().lastIndexOf('-')));
     }
 
     private static boolean isReadable(String queue, String readable) {

@@ -4,7 +4,6 @@ import io.millrace.broker.access.Rules.Decision;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -15,18 +14,33 @@ import org.jspecify.annotations.Nullable;
  * @param image the newest users and rules
  * @param storedQueues returns the queues for whose messages the broker has created a topic; empty for other topics.
  *     The name of {@link Resource#EVERY_QUEUE} stands for an unknown queue: a rule that denies any queue then applies
+ * @param queueSources returns what a queue exposes; empty if the queue does not exist, or the broker created its topic
  * @param audit receives refusals and changes
  */
-public record Access(Supplier<AccessImage> image, Function<QualifiedName, List<String>> storedQueues, Audit audit) {
+public record Access(
+        Supplier<AccessImage> image,
+        Function<QualifiedName, List<String>> storedQueues,
+        Function<QualifiedName, List<QueueSource>> queueSources,
+        Audit audit) {
     /** The user name of the administrator on the broker's own machine. No stored user can have it. */
     public static final String LOCAL_ADMINISTRATOR = "(local administrator)";
 
     /** The names of the topics that the broker creates for the queues of RabbitMQ's clients begin with this. */
     public static final String STORAGE_PREFIX = "amqp-";
 
+    /** The names of the queues of share groups begin with this. */
+    public static final String SHARE_PREFIX = "share.";
+
+    /**
+     * The topic whose records a queue delivers.
+     *
+     * @param group the share group that owns the queue; empty: none
+     */
+    public record QueueSource(String topic, String group) {}
+
     /** Creates the decisions for a cluster without topics. */
     public Access(Supplier<AccessImage> image, Audit audit) {
-        this(image, topic -> List.of(), audit);
+        this(image, topic -> List.of(), queue -> List.of(), audit);
     }
 
     /** Returns whether the caller may do this, and why. Administrators need no rule, and none applies to them. */
@@ -42,26 +56,7 @@ public record Access(Supplier<AccessImage> image, Function<QualifiedName, List<S
         if (user.isAdministrator()) {
             return Decision.ADMINISTRATOR;
         }
-        Set<String> subjects = user.subjects();
-        Decision decision = current.rules().decide(subjects, caller.address(), operation, caller.namespace(), resource);
-        if (!decision.isAllowed() || resource.kind() != Resource.Kind.TOPIC) {
-            return decision;
-        }
-        // Rules for topics are also those for exchanges, so a wide one does not open the messages of a queue.
-        for (String queue : storedQueues.apply(caller.qualify(resource.name()))) {
-            Decision onQueue = current.rules()
-                    .decide(subjects, caller.address(), operation.onQueue(), caller.namespace(), Resource.queue(queue));
-            boolean needsRule = !namesStorage(decision.decisive()) && !queue.equals(Resource.EVERY_QUEUE.name());
-            if (!onQueue.isAllowed() && (onQueue.decisive() != null || needsRule)) {
-                return onQueue;
-            }
-        }
-        return decision;
-    }
-
-    /** Whether a rule was written for the topics of queues, and not only matches them. */
-    private static boolean namesStorage(@Nullable Rule rule) {
-        return rule != null && rule.kind() == Resource.Kind.TOPIC && rule.name().startsWith(STORAGE_PREFIX);
+        return new UserRights(this, current.rules(), user.subjects(), caller).decide(operation, resource);
     }
 
     /**

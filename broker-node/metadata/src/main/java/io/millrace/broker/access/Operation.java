@@ -31,6 +31,24 @@ public enum Operation {
         };
     }
 
+    /** Returns the operation on a topic that corresponds to this one on the queue of a share group. */
+    Operation onSharedTopic() {
+        return switch (this) {
+            case READ, ALTER, DELETE -> READ;
+            case WRITE -> WRITE;
+            default -> DESCRIBE;
+        };
+    }
+
+    /** Returns the operation on a share group that corresponds to this one on its queue. */
+    Operation onShareGroup() {
+        return switch (this) {
+            case READ, ALTER -> READ;
+            case DELETE -> DELETE;
+            default -> DESCRIBE;
+        };
+    }
+
     /** Whether a rule that allows this operation also allows the other one. */
     boolean includes(Operation other) {
         return this == other

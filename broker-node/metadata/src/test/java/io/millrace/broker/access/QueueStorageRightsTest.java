@@ -26,7 +26,10 @@ final class QueueStorageRightsTest {
         User bob = new User("bob", User.Method.PASSWORD, Set.of(), false, List.of());
         AccessImage image = new AccessImage(Map.of("bob", bob), Map.of(), Map.of(), new TreeSet<>(List.of(rules)));
         Access access = new Access(
-                () -> image, topic -> topic.name().equals(STORAGE) ? List.of("jobs") : List.of(), Audit.NONE);
+                () -> image,
+                topic -> topic.name().equals(STORAGE) ? List.of("jobs") : List.of(),
+                queue -> List.of(),
+                Audit.NONE);
         Caller caller = new Caller("bob", "", new Login(new Credential.Checked()), Namespace.DEFAULT, access);
         return List.of(
                         Operation.READ,

@@ -38,8 +38,9 @@ record Authentication(Logins logins, ClientLogins clientLogins, UnreadyClients u
                 new AccessRefusals(host.sockets().refusals(), () -> view.image().access()));
         tasks.every("audit-repeats", Duration.ofSeconds(1), audit::writeRepeats);
         UnreadyClients unready = new UnreadyClients(config.tls().security(), time);
+        QueueStorage storage = new QueueStorage(view::image);
         Access access =
-                new Access(() -> view.image().access(), new QueueStorage(view::image)::queues, unready.counting(audit));
+                new Access(() -> view.image().access(), storage::queues, storage::sources, unready.counting(audit));
         AccessAdmin admin = new AccessAdmin(metadata, time, secrets);
         Logins logins = new Logins(
                 config.tls().security(),

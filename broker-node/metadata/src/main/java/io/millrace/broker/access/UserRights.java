@@ -1,0 +1,71 @@
+package io.millrace.broker.access;
+
+import io.millrace.broker.access.Access.QueueSource;
+import io.millrace.broker.access.Rules.Decision;
+import java.util.Set;
+
+/** Applies the rules to one user. Where records have two names, as a topic and as a queue, the rules of both apply. */
+record UserRights(Access access, Rules rules, Set<String> subjects, Caller caller) {
+    Decision decide(Operation operation, Resource resource) {
+        Decision own = byName(operation, resource);
+        if (!own.isAllowed()) {
+            return own;
+        }
+        return switch (resource.kind()) {
+            case TOPIC -> onTopic(own, operation, resource);
+            case QUEUE -> onQueue(own, operation, resource);
+            default -> own;
+        };
+    }
+
+    private Decision byName(Operation operation, Resource resource) {
+        return rules.decide(subjects, caller.address(), operation, caller.namespace(), resource);
+    }
+
+    /** Rules for topics are also those for exchanges, so a wide one does not open the messages of a queue. */
+    private Decision onTopic(Decision own, Operation operation, Resource topic) {
+        boolean isWide = !names(own, Resource.Kind.TOPIC, Access.STORAGE_PREFIX);
+        Decision result = own;
+        for (String name : access.storedQueues().apply(caller.qualify(topic.name()))) {
+            Resource queue = Resource.queue(name);
+            result = both(result, byName(operation.onQueue(), queue), isWide && !queue.equals(Resource.EVERY_QUEUE));
+        }
+        return result;
+    }
+
+    private Decision onQueue(Decision own, Operation operation, Resource queue) {
+        Decision result = own;
+        for (QueueSource source : access.queueSources().apply(caller.qualify(queue.name()))) {
+            Resource topic = Resource.topic(source.topic());
+            if (!source.group().isEmpty()) {
+                // No user has chosen to expose this topic, so a wide rule for queues does not open it.
+                boolean isWide = !names(own, Resource.Kind.QUEUE, Access.SHARE_PREFIX);
+                result = both(result, decide(operation.onSharedTopic(), topic), isWide);
+                result = both(result, byName(operation.onShareGroup(), Resource.group(source.group())), isWide);
+            } else if (operation == Operation.READ) {
+                result = both(result, decide(operation, topic), false);
+            } else if (operation == Operation.WRITE) {
+                result = both(result, decide(operation, topic), mayCreate(queue, topic));
+            }
+        }
+        return result;
+    }
+
+    /** A reader of a topic must not become its writer by creating a queue on it. */
+    private boolean mayCreate(Resource queue, Resource topic) {
+        return !queue.equals(Resource.EVERY_QUEUE)
+                && byName(Operation.CREATE, queue).isAllowed()
+                && decide(Operation.READ, topic).isAllowed();
+    }
+
+    /** @param needsRule whether the other name needs a rule that allows it. A rule that denies it always applies */
+    private static Decision both(Decision first, Decision other, boolean needsRule) {
+        return first.isAllowed() && !other.isAllowed() && (needsRule || other.decisive() != null) ? other : first;
+    }
+
+    /** Whether the decisive rule was written for the names that the broker generates, and not only matches them. */
+    private static boolean names(Decision decision, Resource.Kind kind, String prefix) {
+        Rule rule = decision.decisive();
+        return rule != null && rule.kind() == kind && rule.name().startsWith(prefix);
+    }
+}
