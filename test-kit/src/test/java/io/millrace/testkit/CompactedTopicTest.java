@@ -60,8 +60,11 @@ class CompactedTopicTest {
                 String value = Integer.toString(i);
                 sent.add(producer.send(ProducerRecord.of(stock, key.getBytes(UTF_8), value.getBytes(UTF_8))));
                 latest.put(key, value);
+                // Other keys follow, because the last record of a partition stays.
+                if (i == 1000 - KEYS) {
+                    sent.add(producer.send(ProducerRecord.of(stock, key.getBytes(UTF_8), null)));
+                }
             }
-            sent.add(producer.send(ProducerRecord.of(stock, "key-0".getBytes(UTF_8), null)));
             sent.forEach(CompletableFuture::join);
         }
         latest.remove("key-0");

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A message that lies aside in a queue is kept beyond its time, and nothing else with it. */
+/** A message that lies aside in a queue is kept beyond its time, and only the last record with it. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
 class HeldMessageTest {
@@ -69,6 +69,13 @@ class HeldMessageTest {
                 .satisfies(dead -> assertThat(
                                 new String(Objects.requireNonNull(dead.message().value()), UTF_8))
                         .isEqualTo("7" + PADDING));
+        try (var consumer = client.newConsumer()) {
+            consumer.assign(topic);
+            consumer.seek(consumer.assignment().iterator().next(), MESSAGES - 1);
+            assertThat(consumer.poll(Duration.ofSeconds(30)))
+                    .as("the last record stays, so that positions reach the end")
+                    .anyMatch(record -> record.offset() == MESSAGES - 1);
+        }
         client.queues().delete(queue, true);
     }
 }

@@ -94,7 +94,7 @@ class CompactionTest {
         return new Compaction(rig.shard.batches(), P0, RULES, maxKeys, Pace.UNBOUNDED);
     }
 
-    /** Nothing is written any more: in the end there is one record for each key that has a value. */
+    /** Nothing is written any more: in the end there is one record for each key that has a value, and the last record. */
     private static void settle(ShardRig rig, Model model) {
         for (int i = 0; i < 4; i++) {
             rig.time.advance(Duration.ofMillis(RETENTION_MILLIS));
@@ -103,7 +103,9 @@ class CompactionTest {
             }
         }
         List<Long> expected = model.appended.stream()
-                .filter(record -> record.key() == null || (model.isLatest(record) && record.value() != null))
+                .filter(record -> record.key() == null
+                        || record.offset() == model.appended.size() - 1
+                        || (model.isLatest(record) && record.value() != null))
                 .map(LogRecord::offset)
                 .toList();
         assertThat(rig.records(P0, 0, 1 << 20).stream().map(LogRecord::offset)).isEqualTo(expected);

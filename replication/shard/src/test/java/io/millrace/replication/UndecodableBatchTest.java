@@ -30,13 +30,14 @@ class UndecodableBatchTest {
             rig.appended(P0, batch(OTHER_KEY, null));
             rig.appended(P0, batch(KEY, new byte[6 << 20]));
             rig.appended(P0, batch(KEY, null));
+            rig.appended(P0, batch(new byte[] {3}, new byte[1]));
             compact(rig);
             assertThat(rig.records(P0, 2, 1 << 20))
                     .extracting(LogRecord::offset)
-                    .containsExactly(2L);
+                    .containsExactly(2L, 3L);
             assertThat(Objects.requireNonNull(rig.shard.partition(P0)).records())
                     .as("the tombstone before the batch is removed")
-                    .isEqualTo(2);
+                    .isEqualTo(3);
             assertThat(rig.shard.batches().look(P0).cleaning().tombstonesBelow())
                     .as("no further round is due")
                     .isZero();

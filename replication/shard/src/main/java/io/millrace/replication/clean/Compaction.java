@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * kept. So are tombstones behind records that cannot be read, because those may have the deleted key.
  *
  * <p>A round ends below the last stable offset. Aborted records supersede nothing, and are removed. Transaction markers
- * expire as tombstones do, so they outlive the aborted records.
+ * expire as tombstones do, so they outlive the aborted records. The last stable record stays until another one
+ * follows, because the position of some Kafka clients advances only with a record or a marker.
  *
  * <p>A compaction has no state of its own: the next leader continues where this one stopped.
  *
@@ -76,7 +77,8 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
         long end = rules.minLagMillis() == 0
                 ? look.partition().logEnd()
                 : stored.endOfOlder(partition, nowMillis - rules.minLagMillis() + 1);
-        end = Math.min(end, stored.endOfStable(partition));
+        long stable = stored.endOfStable(partition);
+        end = Math.min(end, stable);
         long dirty = Math.max(look.cleaning().compactedTo(), look.partition().logStart());
         if (end <= dirty && removable == 0) {
             return Round.NOTHING;
@@ -87,7 +89,7 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
             return Round.NOTHING;
         }
         long learned = keys.end();
-        Superseded filter = new Superseded(latest, removable);
+        Superseded filter = new Superseded(latest, removable, stable - 1);
         Swept swept = new Sweep(stored, partition, filter, rules.joins(), pace)
                 .run(look.partition().logStart(), learned);
         // An extent may have been restored between the two passes. Its keys are still unknown then.
@@ -186,12 +188,14 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
     private static final class Superseded implements RecordFilter {
         private final LatestOffsets latest;
         private final long removable;
+        private final long lastStable;
         private long tombstones;
         private boolean keepsTombstones;
 
-        Superseded(LatestOffsets latest, long removable) {
+        Superseded(LatestOffsets latest, long removable, long lastStable) {
             this.latest = latest;
             this.removable = removable;
+            this.lastStable = lastStable;
         }
 
         @Override
@@ -218,7 +222,7 @@ public record Compaction(StoredBatches stored, PartitionId partition, Rules rule
 
         private boolean hasExpired(long offset) {
             // A tombstone that must be kept is not counted: it starts to wait in the first round that can remove it.
-            if (keepsTombstones) {
+            if (keepsTombstones || offset == lastStable) {
                 return false;
             }
             if (offset < removable) {

@@ -121,8 +121,16 @@ class PartitionTransactionsTest {
         assertThat(rig.erase(P0, COMMIT_KEY)).isEqualTo(1);
         assertThat(rig.status(P0).records()).as("a record and three markers").isEqualTo(4);
         rig.compact(P0);
-        assertThat(rig.status(P0).records()).isEqualTo(1);
+        assertThat(rig.status(P0).records()).as("the last marker stays").isEqualTo(2);
         assertThat(committed()).containsExactly("zero");
+
+        write(1, 4, "k", "next");
+        end(1, 4, true);
+        rig.compact(P0);
+        rig.compact(P0);
+        assertThat(rig.status(P0).records())
+                .as("two records and the new marker")
+                .isEqualTo(3);
     }
 
     @Test

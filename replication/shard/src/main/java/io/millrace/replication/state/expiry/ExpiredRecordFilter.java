@@ -58,6 +58,10 @@ public final class ExpiredRecordFilter {
         long first = firstStored(rows, partition, Math.max(offset, partition.logStart()));
         for (long from = first; from < end; from = firstStored(rows, partition, from + SPAN)) {
             ExpiredRecordFilter stretch = of(rows, partition.handle(), queues, from, Math.min(end, from + SPAN));
+            // As in compaction, the last record lets the position of every Kafka client reach the end.
+            if (stretch.has(partition.stableEnd() - 1)) {
+                stretch.add(partition.stableEnd() - 1);
+            }
             if (stretch.isWorthIt(rows, partition.handle())) {
                 return stretch;
             }
