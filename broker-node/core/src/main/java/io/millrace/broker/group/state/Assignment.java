@@ -63,9 +63,6 @@ public final class Assignment {
         }
     }
 
-    /** A step of a path: {@code from} passes on a partition of {@code topic}. */
-    private record Step(Share from, UUID topic) {}
-
     private Assignment(Collection<Member> members, Map<PartitionId, String> racks, Map<PartitionId, UUID> before) {
         this.racks = racks;
         this.before = before;
@@ -144,7 +141,7 @@ public final class Assignment {
      * Moves one partition to the smallest reachable member, by the shortest path; false: none has at least two fewer.
      */
     private boolean relieve(Share fullest) {
-        Map<Share, Step> ways = new HashMap<>();
+        Map<Share, Share> ways = new HashMap<>();
         Set<UUID> seen = new HashSet<>();
         Deque<Share> queue = new ArrayDeque<>(List.of(fullest));
         Share emptiest = fullest;
@@ -155,7 +152,7 @@ public final class Assignment {
                     continue;
                 }
                 for (Share to : readers.getOrDefault(topic, List.of())) {
-                    if (to != fullest && ways.putIfAbsent(to, new Step(from, topic)) == null) {
+                    if (to != fullest && ways.putIfAbsent(to, from) == null) {
                         queue.add(to);
                         emptiest = to.size < emptiest.size ? to : emptiest;
                     }
@@ -167,15 +164,23 @@ public final class Assignment {
         }
         Share to = emptiest;
         while (to != fullest) {
-            Step step = ways.get(to);
-            if (step == null) {
+            Share from = ways.get(to);
+            if (from == null) {
                 throw new IllegalStateException(
                         "cannot balance the partition assignment: no member to move a partition from");
             }
-            to.add(take(step.from(), to, step.topic()));
-            to = step.from();
+            to.add(take(from, to, mostUneven(from, to)));
+            to = from;
         }
         return true;
+    }
+
+    /** Returns the common topic of which one member has the largest surplus, so that each topic is spread too. */
+    private static UUID mostUneven(Share from, Share to) {
+        return from.owned.keySet().stream()
+                .filter(to.member.topics()::contains)
+                .max(Comparator.comparingInt(topic -> from.of(topic) - to.of(topic)))
+                .orElseThrow();
     }
 
     /**

@@ -226,4 +226,20 @@ class AssignmentTest {
                 .filteredOn(partition -> "a".equals(partitions.get(partition)))
                 .hasSize(2);
     }
+
+    @Test
+    void spreadsEachTopicOverMembersThatStartInTurn() {
+        for (int each = 1; each <= 8; each++) {
+            Map<PartitionId, String> partitions = anywhere(partitions(3 * each, 3 * each, 3 * each));
+            List<Member> members = new ArrayList<>();
+            Map<PartitionId, UUID> owners = Map.of();
+            for (int i = 0; i < 3; i++) {
+                members.add(new Member(member(i), Set.of(topic(0), topic(1), topic(2)), ""));
+                owners = Assignment.target(members, partitions, owners);
+            }
+            Map<List<UUID>, Integer> counts = new HashMap<>();
+            owners.forEach((partition, owner) -> counts.merge(List.of(partition.topic(), owner), 1, Integer::sum));
+            assertThat(counts.values()).containsOnly(each);
+        }
+    }
 }
