@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
@@ -19,7 +20,9 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -156,6 +159,19 @@ final class RevokedMemberTest {
             ShareClients.take(consumer, 1, AcknowledgeType.ACCEPT);
             secured.access().removeRules(read);
             assertRefused(consumer, TopicAuthorizationException.class);
+        }
+    }
+
+    @Test
+    void anAbortNeedsToAlterTheCluster() throws Exception {
+        secured.user("tom", false);
+        secured.access()
+                .addRules(List.of(SecuredKafka.rule("tom", Access.Operation.ALL, Access.Kind.NAMESPACE, "default")));
+        try (Admin tom = Admin.create(secured.client("PLAIN", "tom", SecuredKafka.PASSWORD))) {
+            tom.createTopics(List.of(new NewTopic("stuck", 1, (short) 1))).all().get();
+            var abort = new AbortTransactionSpec(new TopicPartition("stuck", 0), 1, (short) 0, 0);
+            assertThatThrownBy(() -> tom.abortTransaction(abort).all().get())
+                    .hasCauseInstanceOf(ClusterAuthorizationException.class);
         }
     }
 

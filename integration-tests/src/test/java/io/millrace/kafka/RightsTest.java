@@ -102,6 +102,7 @@ final class RightsTest {
         all.put(24, "{v3AndBelowTransactionalId: 'NAME', v3AndBelowTopics: [{name: 'NAME', partitions: [0]}]}");
         all.put(25, "{transactionalId: 'NAME', groupId: 'NAME'}");
         all.put(26, "{transactionalId: 'NAME'}");
+        all.put(27, "{markers: [{topics: [{name: 'NAME', partitionIndexes: [0]}]}]}");
         all.put(28, "{transactionalId: 'NAME', groupId: 'NAME', topics: [{name: 'NAME', partitions: [{}]}]}");
         String acl = "principal: 'User:eve', host: '*', operation: 3, permissionType: 3";
         all.put(29, "{resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1}");

@@ -238,7 +238,7 @@ class ShareGroupClientTest {
                             "share.auto.offset.reset",
                             "",
                             "share.isolation.level",
-                            "read_uncommitted")
+                            "serializable")
                     .forEach((key, value) -> assertThatThrownBy(() -> group.set(key, value))
                             .hasCauseInstanceOf(InvalidConfigurationException.class)
                             .hasMessageContaining(key));

@@ -11,8 +11,16 @@ import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -25,9 +33,12 @@ import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Single requests of share groups, including those that Kafka's clients do not send. */
 class ShareRequestsTest {
@@ -156,6 +167,122 @@ class ShareRequestsTest {
                 }
             }
         }
+    }
+
+    /** Each fetch is limited by its record count or by the connection's memory, and is acknowledged separately. */
+    @ParameterizedTest
+    @CsvSource({"1, 1, 60", "500, 600000, 30"})
+    @FullStage
+    void topicsAndPartitionsTakeTurns(int maxRecords, int valueBytes, int backlog) throws Exception {
+        try (var group = new ShareClients(broker.clientConfig(), 2);
+                var other = new ShareClients(broker.clientConfig(), 2);
+                var producer =
+                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer());
+                var connection = new GroupConnection(broker)) {
+            ShareFetchRequestData fetch =
+                    request(group.name, "m", 0).setMaxRecords(maxRecords).setMaxWaitMs(30_000);
+            for (ShareClients one : List.of(group, other)) {
+                FetchTopic topic = new FetchTopic().setTopicId(one.topicId);
+                fetch.topics().add(topic);
+                IntStream.range(0, 2)
+                        .forEach(number -> topic.partitions().add(new FetchPartition().setPartitionIndex(number)));
+                for (int i = 0; i < 2 * backlog; i++) {
+                    producer.send(new ProducerRecord<>(one.name, i % 2, "k", "v".repeat(valueBytes)))
+                            .get();
+                }
+                group.admin
+                        .alterShareGroupOffsets(group.name, Map.of(new TopicPartition(one.name, 0), 0L))
+                        .all()
+                        .get();
+            }
+            Set<String> served = new HashSet<>();
+            for (int epoch = 0; served.size() < 4; epoch += 2) {
+                var response = (ShareFetchResponseData) connection.ask(2, fetch.setShareSessionEpoch(epoch));
+                ShareFetchRequestData accepts = request(group.name, "m", epoch + 1);
+                for (var topic : response.responses()) {
+                    FetchTopic accepted = new FetchTopic().setTopicId(topic.topicId());
+                    accepts.topics().add(accepted);
+                    for (PartitionData one : topic.partitions()) {
+                        FetchPartition ranges = new FetchPartition().setPartitionIndex(one.partitionIndex());
+                        accepted.partitions().add(ranges);
+                        for (var range : one.acquiredRecords()) {
+                            assertThat(range.lastOffset())
+                                    .as("while only %s were served", served)
+                                    .isLessThan(backlog - 1);
+                            served.add(topic.topicId() + "/" + one.partitionIndex());
+                            ranges.acknowledgementBatches().add(batch(range.firstOffset(), range.lastOffset(), 1));
+                        }
+                    }
+                }
+                assertThat(error(connection, accepts)).isEqualTo(Errors.NONE);
+            }
+        }
+    }
+
+    @Test
+    void theGroupsConfigsDecideWhatIsDeliveredAndRenewed() throws Exception {
+        try (var group = new ShareClients(broker.clientConfig(), 1);
+                var producer = new TransactionClients(broker.clientConfig()).producer(group.name);
+                var connection = new GroupConnection(broker)) {
+            group.set("share.auto.offset.reset", "by_duration:PT1H");
+            group.set("share.isolation.level", "read_uncommitted");
+            group.set("share.partition.max.record.locks", "2");
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>(group.name, 0, 1_000L, "k", "old"))
+                    .get();
+            producer.commitTransaction();
+            TransactionClients.begin(producer, group.name, "a", "b", "c");
+            await().atMost(PATIENCE)
+                    .until(() -> assigned(join(connection, group.name)).equals(List.of(0)));
+            assertThat(partition(connection, request(group, 0, 0)).acquiredRecords())
+                    .containsExactly(acquired(2, 3, 1));
+            assertThat(partition(connection, request(group, 1, 0, batch(2, 2, 4)))
+                            .acknowledgeErrorCode())
+                    .isZero();
+            group.set("share.renew.acknowledge.enable", "false");
+            assertThat(partition(connection, request(group, 2, 0, batch(2, 2, 4)))
+                            .acknowledgeErrorCode())
+                    .isEqualTo(Errors.INVALID_RECORD_STATE.code());
+            assertThat(partition(connection, request(group, 3, 0, batch(2, 2, 1)))
+                            .acknowledgeErrorCode())
+                    .isZero();
+            assertThat(partition(connection, request(group, 4, 0)).acquiredRecords())
+                    .containsExactly(acquired(4, 4, 1));
+            producer.abortTransaction();
+        }
+    }
+
+    @Test
+    void addedPartitionsAreAssignedAfterTheAssignmentInterval() throws Exception {
+        try (var group = new ShareClients(broker.clientConfig(), 2);
+                var connection = new GroupConnection(broker)) {
+            group.set("share.assignment.interval.ms", "60000");
+            Callable<Integer> count =
+                    () -> assigned(join(connection, group.name)).size();
+            await().atMost(PATIENCE).until(count, size -> size == 2);
+            group.admin
+                    .createPartitions(Map.of(group.name, NewPartitions.increaseTo(3)))
+                    .all()
+                    .get();
+            await().atMost(PATIENCE).during(Duration.ofMillis(500)).until(count, size -> size == 2);
+            group.set("share.assignment.interval.ms", null);
+            await().atMost(PATIENCE).until(count, size -> size == 3);
+            assertThat(group.admin
+                            .describeShareGroups(List.of(group.name))
+                            .all()
+                            .get()
+                            .values())
+                    .flatMap(one -> one.members())
+                    .singleElement()
+                    .satisfies(member ->
+                            assertThat(member.assignment().topicPartitions()).hasSize(3));
+        }
+    }
+
+    private static List<Integer> assigned(ShareGroupHeartbeatResponseData response) {
+        return response.assignment().topicPartitions().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .toList();
     }
 
     private static ShareFetchResponseData.AcquiredRecords acquired(long first, long last, int count) {

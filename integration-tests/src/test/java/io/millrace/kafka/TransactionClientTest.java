@@ -31,6 +31,7 @@ import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -237,5 +238,34 @@ class TransactionClientTest {
         int start = page.indexOf("```java") + "```java".length();
         assertThat(Files.readString(Path.of("src/test/java/io/millrace/kafka/ExactlyOnceExample.java")))
                 .containsIgnoringWhitespaces(page.substring(start, page.indexOf("```", start)));
+    }
+
+    @Test
+    void anAdminFindsAndAbortsANativeTransaction() {
+        broker.broker().createTopic("blocked", 1);
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
+            assertThatThrownBy(() -> client.transactions("blocking").run(tx -> {
+                        tx.send(io.millrace.client.ProducerRecord.of("blocked", null, new byte[1]));
+                        tx.flush();
+                        TransactionClients.abortOpen(admin, new TopicPartition("blocked", 0));
+                    }))
+                    .hasMessageContaining("aborted");
+        }
+        assertThat(clients.committed("blocked")).isEmpty();
+    }
+
+    @Test
+    void aPatternMatchesWholeTransactionalIds() throws Exception {
+        List.of("pay-1", "pay-1x", "repay-1").forEach(id -> clients.producer(id).close());
+        ListTransactionsOptions options = new ListTransactionsOptions();
+        assertThat(admin.listTransactions(options.filterOnTransactionalIdPattern("pay-\\d"))
+                        .all()
+                        .get())
+                .extracting(TransactionListing::transactionalId)
+                .containsExactly("pay-1");
+        assertThatThrownBy(() -> admin.listTransactions(options.filterOnTransactionalIdPattern("("))
+                        .all()
+                        .get())
+                .hasCauseInstanceOf(InvalidRegularExpression.class);
     }
 }

@@ -3,11 +3,15 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.util.concurrent.Futures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.clients.admin.AbortTransactionSpec;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -75,5 +79,18 @@ record TransactionClients(Map<String, Object> config) {
     void awaitCommitted(String topic, String... values) {
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(committed(topic)).containsExactlyInAnyOrder(values));
+    }
+
+    /** Aborts the open transaction of a partition with the calls of {@code kafka-transactions.sh abort}. */
+    static void abortOpen(Admin admin, TopicPartition partition) {
+        var open = Objects.requireNonNull(Futures.getUnchecked(
+                        admin.describeProducers(List.of(partition)).partitionResult(partition)))
+                .activeProducers()
+                .stream()
+                .filter(one -> one.currentTransactionStartOffset().isPresent())
+                .findAny()
+                .orElseThrow();
+        var spec = new AbortTransactionSpec(partition, open.producerId(), (short) open.producerEpoch(), 0);
+        var unused = Futures.getUnchecked(admin.abortTransaction(spec).all());
     }
 }

@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static io.millrace.kafka.TransactionClients.PATIENCE;
 import static io.millrace.kafka.TransactionClients.begin;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.fixture.Shared;
@@ -12,6 +13,8 @@ import io.millrace.testing.FullStage;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ProducerFencedException;
 import org.junit.jupiter.api.Test;
 
 @FullStage
@@ -49,6 +52,27 @@ class TransactionClusterTest {
             assertThat(consumer.committed(consumer.assignment()).values())
                     .hasSize(3)
                     .doesNotContainNull();
+        }
+    }
+
+    @Test
+    void anAbortAtAnyPartitionEndsTheWholeTransaction(@Shared TestCluster cluster, @UniqueName String name)
+            throws Exception {
+        cluster.broker(1).createTopic(name, 3);
+        var clients = new TransactionClients(
+                Map.of("bootstrap.servers", "127.0.0.1:" + cluster.broker(1).port("kafka")));
+        try (Admin admin = Admin.create(clients.config());
+                var other = clients.producer(name + "-other")) {
+            for (int number = 0; number < 3; number++) {
+                try (var stuck = clients.producer(name, 600_000)) {
+                    begin(stuck, name, "x", "y", "z");
+                    TransactionClients.abortOpen(admin, new TopicPartition(name, number));
+                    assertThatThrownBy(stuck::commitTransaction).isInstanceOf(ProducerFencedException.class);
+                }
+            }
+            begin(other, name, "a", "b", "c");
+            other.commitTransaction();
+            clients.awaitCommitted(name, "a", "b", "c");
         }
     }
 }

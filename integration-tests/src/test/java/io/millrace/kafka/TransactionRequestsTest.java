@@ -10,6 +10,8 @@ import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.UniqueName;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.transaction.ProducerEpoch;
+import io.millrace.replication.state.transaction.TransactionCommand.PrepareEnd;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -193,5 +195,39 @@ class TransactionRequestsTest {
                     .isEqualTo(KafkaError.INVALID_REQUEST);
         }
         assertThat(error(65, 0, "{transactionalIds: ['absent']}")).isEqualTo(KafkaError.TRANSACTIONAL_ID_NOT_FOUND);
+    }
+
+    @Test
+    void aWrongProducerIdIsNotAFencedProducer() throws Exception {
+        assertThat(add("0")).isZero();
+        producerId += 1_000_000;
+        assertThat(List.of(
+                        add("0"), error(25, 3, "{PRODUCER, groupId: 'ID'}"), produce(id, 12, 0), end(true), end(false)))
+                .containsOnly(KafkaError.INVALID_PRODUCER_ID_MAPPING);
+        producerId -= 1_000_000;
+        assertThat(end(false)).isZero();
+    }
+
+    @Test
+    void aMarkerOfAClientNeitherCommitsNorChangesAnOutcome() throws Exception {
+        String marker =
+                "{markers: [{producerId: " + producerId + ", FIELD, topics: [{name: 'ID', partitionIndexes: [0]}]}]}";
+        assertThat(add("0")).isZero();
+        assertThat(produce(id, 9, 0)).isZero();
+        assertThat(error(27, 1, marker.replace("FIELD", "transactionResult: true")))
+                .isEqualTo(KafkaError.INVALID_REQUEST);
+        assertThat(error(27, 1, marker.replace("FIELD", "producerEpoch: 1")))
+                .isEqualTo(KafkaError.INVALID_PRODUCER_EPOCH);
+
+        // The commit is decided, but only the next recovery writes its marker.
+        var partitions = broker.core().partitions();
+        var commit = new PrepareEnd(
+                id, new ProducerEpoch(producerId, (short) 0), true, false, PrepareEnd.ANY_NUMBER, ProducerEpoch.NO_ID);
+        var decided = partitions
+                .shard(partitions.home(Caller.BROKER.qualify(id)))
+                .execute(commit, System.nanoTime() + TransactionClients.PATIENCE.toNanos());
+        assertThat(decided.get().refusal()).isNull();
+        assertThat(error(27, 2, marker.replace("FIELD", "producerEpoch: 0"))).isEqualTo(KafkaError.INVALID_TXN_STATE);
+        new TransactionClients(broker.clientConfig()).awaitCommitted(id, "v0");
     }
 }

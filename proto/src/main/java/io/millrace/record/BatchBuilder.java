@@ -63,6 +63,36 @@ public final class BatchBuilder {
             int valuePosition,
             int valueLength,
             List<RecordHeader> headers) {
+        if (timestampMillis < -1) {
+            throw new IllegalArgumentException("The record timestamp is negative: " + timestampMillis);
+        }
+        write(timestampMillis, key, keyPosition, keyLength, value, valuePosition, valueLength, headers);
+    }
+
+    /** Appends a copy of a stored record, without its offset. Its timestamp may have any value. */
+    public void appendCopy(LogRecord record) {
+        byte[] key = record.key();
+        byte[] value = record.value();
+        write(
+                record.timestamp(),
+                key,
+                0,
+                key == null ? 0 : key.length,
+                value,
+                0,
+                value == null ? 0 : value.length,
+                record.headers());
+    }
+
+    private void write(
+            long timestampMillis,
+            byte @Nullable [] key,
+            int keyPosition,
+            int keyLength,
+            byte @Nullable [] value,
+            int valuePosition,
+            int valueLength,
+            List<RecordHeader> headers) {
         int p = begin(timestampMillis, key == null ? -1 : keyLength, value == null ? -1 : valueLength, headers);
         if (key == null) {
             bytes[p++] = 1; // -1 as a zigzag varint
@@ -86,9 +116,6 @@ public final class BatchBuilder {
      * fields.
      */
     private int begin(long timestampMillis, int keyLength, int valueLength, List<RecordHeader> headers) {
-        if (timestampMillis < -1) {
-            throw new IllegalArgumentException("The record timestamp is negative: " + timestampMillis);
-        }
         long timestampDelta = recordCount == 0 ? 0 : timestampMillis - baseTimestamp;
         long body = 1L
                 + Varints.size(timestampDelta)

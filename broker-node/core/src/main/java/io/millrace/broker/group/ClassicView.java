@@ -1,6 +1,7 @@
 package io.millrace.broker.group;
 
 import com.google.common.base.CharMatcher;
+import com.google.common.collect.ContiguousSet;
 import com.google.common.collect.Iterables;
 import io.millrace.broker.group.state.GroupView;
 import io.millrace.broker.group.state.GroupView.MemberView;
@@ -14,9 +15,11 @@ import io.millrace.internal.v1.GroupMember;
 import io.millrace.replication.state.PartitionId;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -28,13 +31,19 @@ final class ClassicView {
     static GroupView of(Namespace namespace, ClassicLink.Members members, ClusterImage image) {
         List<MemberView> views = new ArrayList<>();
         Map<PartitionId, SeatView> seats = new LinkedHashMap<>();
+        boolean isShare = ShareGroups.isShare(members);
+        Set<AssignedTopic> seen = new HashSet<>();
         for (GroupMember one : members.group().getMembersList()) {
             UUID id = id(one.getId());
             int before = seats.size();
             for (AssignedTopic assigned :
                     Iterables.concat(one.getTopicsList(), one.getConsumer().getRevokingList())) {
+                if (isShare && !seen.add(assigned.toBuilder().clearEpochs().build())) {
+                    continue;
+                }
                 Topic topic = image.topic(namespace.qualify(assigned.getName()));
-                for (int number : assigned.getPartitionsList()) {
+                for (int number :
+                        isShare ? ContiguousSet.closedOpen(0, sharedCount(assigned)) : assigned.getPartitionsList()) {
                     // A client wrote the assignment, so it may name any partition.
                     if (topic != null
                             && number >= 0
@@ -48,14 +57,19 @@ final class ClassicView {
             long ago = members.heard().getOrDefault(one.getId(), MemberView.NEVER);
             // Clients send about three heartbeats in one session timeout.
             boolean isConnected = ago != MemberView.NEVER && ago <= facts.sessionTimeoutNanos() / 2;
-            int partitions = ShareGroups.isShare(members)
+            int partitions = isShare
                     ? one.getTopicsList().stream()
-                            .mapToInt(AssignedTopic::getPartitionsCount)
+                            .mapToInt(ClassicView::sharedCount)
                             .sum()
                     : seats.size() - before;
             views.add(new MemberView(id, facts, isConnected, ago, partitions, Map.of()));
         }
         return new GroupView(views, List.copyOf(seats.values()), false, members.isRebalancing());
+    }
+
+    /** A member of a share group has all partitions up to the last listed one. */
+    private static int sharedCount(AssignedTopic assigned) {
+        return assigned.getPartitions(assigned.getPartitionsCount() - 1) + 1;
     }
 
     private static SeatView seat(Topic topic, int number, ClassicLink.Members members, UUID owner) {

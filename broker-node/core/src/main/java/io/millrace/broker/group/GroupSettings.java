@@ -50,7 +50,8 @@ public record GroupSettings(Partitions partitions, ShardCommands commands, Share
             long deadlineNanos) {
         Change change = caller.change(Operation.ALTER_CONFIGS, Resource.group(name));
         Map<String, String> changes = new TreeMap<>();
-        values.forEach((key, value) -> changes.put(key, GroupSetting.normalize(key, value)));
+        int formats = partitions.image().formats();
+        values.forEach((key, value) -> changes.put(key, GroupSetting.normalize(key, value, formats)));
         if (!validateOnly) {
             change.with(changes.toString()).run(() -> call(caller.qualify(name), changes, deadlineNanos));
         }

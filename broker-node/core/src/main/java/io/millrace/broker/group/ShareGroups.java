@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -93,10 +94,10 @@ public final class ShareGroups {
                 throw ShareQueues.notReady(known.resource());
             }
             Map<String, String> settings = known.home().groups().settings(known.id());
-            ShareQueues.Terms terms = new ShareQueues.Terms(
-                    GroupSetting.SHARE_AUTO_OFFSET_RESET.in(settings).equals("earliest"),
-                    GroupSetting.SHARE_RECORD_LOCK_DURATION_MS.numberIn(settings),
-                    GroupSetting.SHARE_DELIVERY_COUNT_LIMIT.numberIn(settings));
+            var time = known.home().time();
+            ShareQueues.Terms terms = GroupSetting.shareTerms(
+                    settings,
+                    TimeUnit.MICROSECONDS.toMillis(time.date(TimeUnit.MILLISECONDS.toMicros(time.nowMillis()))));
             return queues.ensure(
                     name.name(),
                     groups.partitions().topic(Caller.BROKER.in(name.namespace()), topic),

@@ -4,9 +4,11 @@ import com.google.common.base.Ascii;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import com.google.common.hash.Hashing;
+import io.millrace.broker.access.Access;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
+import io.millrace.broker.metadata.image.ShareRules;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Parallel;
@@ -83,7 +85,7 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
     }
 
     /** What a group's settings say about its queues. */
-    public record Terms(boolean atStart, int leaseMillis, int maxDeliveries) {}
+    public record Terms(boolean atStart, int leaseMillis, int maxDeliveries, ShareRules rules) {}
 
     /**
      * Returns the LIVE queue of a group on a topic, which is created or changed if necessary.
@@ -95,7 +97,7 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
         QueueEntry queue = find(topic, group);
         if (queue == null) {
             QueueEntry created = newQueue(group, topic, terms);
-            queue = isUsed ? created : created.asCopy();
+            queue = isUsed ? created.withShare(terms.rules()) : created.asCopy();
         }
         if (queue.state() == QueueEntry.State.DELETING) {
             throw notReady(topic.resource());
@@ -105,6 +107,7 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
             queue = queue.withState(QueueEntry.State.LIVE);
         }
         QueueEntry wanted = queue.withSettings(queue.settings().withLease(terms.leaseMillis(), terms.maxDeliveries()))
+                .withShare(terms.rules().withStartMillis(queue.share().startMillis()))
                 .withMirrored(queue.mirrored() && !isUsed);
         if (!wanted.equals(queue)) {
             admin.metadata().topics().putQueue(topic.id(), wanted);
@@ -126,7 +129,8 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
         String hash = Hashing.sha256()
                 .hashString(topic.id() + group, StandardCharsets.UTF_8)
                 .toString();
-        String name = String.join(".", "share", namePart(group), namePart(topic.name()), hash.substring(0, 16));
+        String name =
+                Access.SHARE_PREFIX + String.join(".", namePart(group), namePart(topic.name()), hash.substring(0, 16));
         QueueEntry.Settings settings = new QueueEntry.Settings(
                 terms.leaseMillis(),
                 terms.maxDeliveries(),

@@ -1,13 +1,16 @@
 package io.millrace.broker.share;
 
 import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
+import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -20,6 +23,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /**
  * Turns the requests of one share consumer at this broker into the calls of queue workers. One request runs at a time.
@@ -33,10 +37,12 @@ public final class ShareSession {
     private static final int WORKER_BYTES = 512;
 
     private final Context context;
+
+    /** In the order of their turns. The first one that has records for a response goes to the back. */
     private final Map<UUID, ShareWorker> workers = new LinkedHashMap<>();
+
     private CompletableFuture<Void> waitEnded = CompletableFuture.completedFuture(null);
     private CompletableFuture<?> request = CompletableFuture.completedFuture(null);
-    private int turn;
     private boolean isClosed;
 
     /** Low after a last delivery: its neighbours usually follow, and all but one would be leased only to be released. */
@@ -50,7 +56,7 @@ public final class ShareSession {
             UUID queue,
             long leaseNanos,
             int maxDeliveries,
-            Set<Integer> partitions,
+            BitSet partitions,
             Function<WorkerListener, QueueDispatch.Session> join) {}
 
     /**
@@ -96,7 +102,7 @@ public final class ShareSession {
         }
         int wanted = (int) Math.min(Math.min(maxRecords, MAX_FETCHED), MAX_ACQUIRED - sum(AcquiredRecords::size));
         if (wanted > 0) {
-            steps.addAll(fetch(sources, Math.min(wanted, maxCredit), maxBytes));
+            steps.add(fetch(sources, Math.min(wanted, maxCredit), maxBytes));
         }
         CompletableFuture<Result> result = CompletableFuture.allOf(steps.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> new Result(take(isClosed ? 0 : wanted), faults));
@@ -104,20 +110,43 @@ public final class ShareSession {
         return result;
     }
 
-    /** Divides the credit among the topics. Those that had records in the previous fetch get at least half of it. */
-    private List<CompletableFuture<Void>> fetch(Map<UUID, Source> sources, int records, long bytes) {
-        List<ShareWorker> fetching = new ArrayList<>();
-        sources.forEach((topic, source) -> fetching.add(
-                workers.computeIfAbsent(topic, any -> new ShareWorker(topic, source, context, this::endWait))));
+    /**
+     * If more topics have records than the response can hold, those whose turn it is are tried first. The others would
+     * lease records only to release them, and the partitions of those records would lose their turns.
+     */
+    private CompletableFuture<Void> fetch(Map<UUID, Source> sources, int records, long bytes) {
+        sources.forEach((topic, source) ->
+                workers.computeIfAbsent(topic, any -> new ShareWorker(topic, source, context, this::endWait)));
+        List<ShareWorker> all =
+                List.copyOf(Maps.filterKeys(workers, sources::containsKey).values());
+        Set<ShareWorker> later =
+                all.stream().filter(ShareWorker::hadRecords).skip(records).collect(Collectors.toSet());
+        if (later.isEmpty()) {
+            return grant(all, records, bytes, waitEnded);
+        }
+        List<ShareWorker> first =
+                all.stream().filter(worker -> !later.contains(worker)).toList();
+        CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+        return grant(first, records, bytes, done)
+                .thenCompose(drained -> first.stream().anyMatch(ShareWorker::hadRecords)
+                        ? done
+                        : grant(all, records, bytes, waitEnded));
+    }
+
+    /** Divides the credit among topics. Those that had records in their previous fetch get at least half of it. */
+    private static CompletableFuture<Void> grant(
+            List<ShareWorker> fetching, int records, long maxBytes, CompletableFuture<Void> until) {
+        // The topics share one window, which the fastest would otherwise fill.
+        long bytes = Math.min(maxBytes, SendWindow.MAX_BYTES);
         ToLongFunction<ShareWorker> weight = worker -> worker.hadRecords() ? fetching.size() : 1;
         long total = fetching.stream().mapToLong(weight).sum();
         List<CompletableFuture<Void>> drained = new ArrayList<>();
         for (ShareWorker worker : fetching) {
             long part = weight.applyAsLong(worker);
-            drained.add(worker.fetch(
-                    (int) Math.max(1, records * part / total), Math.max(1, bytes * part / total), waitEnded));
+            drained.add(
+                    worker.fetch((int) Math.max(1, records * part / total), Math.max(1, bytes * part / total), until));
         }
-        return drained;
+        return CompletableFuture.allOf(drained.toArray(CompletableFuture<?>[]::new));
     }
 
     /**
@@ -126,7 +155,6 @@ public final class ShareSession {
      */
     private Map<PartitionId, List<Delivery>> take(int wanted) {
         List<ShareWorker> inTurn = new ArrayList<>(workers.values());
-        Collections.rotate(inTurn, turn++);
         Map<PartitionId, List<Delivery>> taken = new HashMap<>();
         int left = wanted;
         int withLast = Iterables.indexOf(inTurn, ShareWorker::hasLastDelivery);
@@ -138,7 +166,12 @@ public final class ShareSession {
             maxCredit = Math.min(MAX_FETCHED, maxCredit * CREDIT_GROWTH);
         }
         for (ShareWorker worker : inTurn) {
+            boolean isFirst = taken.isEmpty();
             left -= worker.take(left, taken);
+            if (isFirst && !taken.isEmpty()) {
+                workers.remove(worker.topic());
+                workers.put(worker.topic(), worker);
+            }
         }
         return taken;
     }

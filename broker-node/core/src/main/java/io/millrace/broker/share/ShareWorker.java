@@ -66,6 +66,10 @@ final class ShareWorker implements WorkerListener {
         return true;
     }
 
+    UUID topic() {
+        return topic;
+    }
+
     Collection<AcquiredRecords> acquired() {
         return acquired.values();
     }
@@ -110,6 +114,9 @@ final class ShareWorker implements WorkerListener {
 
     /** Grants credit until {@code waitEnded}. The result completes when no more records are on their way. */
     CompletableFuture<Void> fetch(int records, long bytes, CompletableFuture<Void> waitEnded) {
+        if (isEnded) {
+            return drained;
+        }
         drained = new CompletableFuture<>();
         hadRecords = false;
         queue.credit(records, bytes);
@@ -183,7 +190,7 @@ final class ShareWorker implements WorkerListener {
 
     @Override
     public boolean takes(int partition) {
-        return source.partitions().contains(partition);
+        return source.partitions().get(partition);
     }
 
     @Override

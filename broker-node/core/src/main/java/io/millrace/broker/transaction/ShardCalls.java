@@ -5,6 +5,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.common.Faults;
@@ -53,6 +54,10 @@ public final class ShardCalls {
         this.producerIds = producerIds;
         this.pool = pool;
         this.nanos = nanos;
+    }
+
+    Router router() {
+        return commands.router();
     }
 
     /** Executes a command in a shard, which is looked up again after a move. The future also fails with a refusal. */

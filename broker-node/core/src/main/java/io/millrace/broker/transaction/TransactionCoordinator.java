@@ -20,6 +20,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.transaction.Participation;
 import io.millrace.replication.state.transaction.ProducerEpoch;
+import io.millrace.replication.state.transaction.Transaction;
 import io.millrace.replication.state.transaction.TransactionCommand;
 import io.millrace.replication.state.transaction.TransactionCommand.AbortTransaction;
 import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants;
@@ -204,15 +205,21 @@ public final class TransactionCoordinator {
             Shard home = home(name);
             return caller.change(Operation.WRITE, Resource.transaction(id))
                     .with("abort")
-                    .start(() -> {
-                        long number = TransactionInspector.find(home, name)
-                                .transaction()
-                                .last()
-                                .number();
-                        return calls.bumping(home, spare -> new AbortTransaction(name.key(), number, spare))
-                                .thenCompose(decided -> completion.complete(home, decided));
-                    });
+                    .start(() ->
+                            abort(home, TransactionInspector.find(home, name).transaction()));
         });
+    }
+
+    /** The home shard refuses this if the transaction has an outcome by then. */
+    CompletableFuture<Boolean> abort(Shard home, Transaction open) {
+        return calls.bumping(
+                        home,
+                        spare -> new AbortTransaction(open.id(), open.last().number(), spare))
+                .thenCompose(decided -> completion.complete(home, decided));
+    }
+
+    public PartitionAborts aborts() {
+        return new PartitionAborts(this, partitions, calls.router(), thread::machineNanos);
     }
 
     /** Throws unless the caller may use an ID, and this broker leads its home shard. */

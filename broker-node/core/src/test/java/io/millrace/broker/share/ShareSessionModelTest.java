@@ -13,6 +13,7 @@ import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.Seeds;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -74,7 +75,7 @@ class ShareSessionModelTest {
     void aTopicWithRecordsGetsMoreCreditThanAnIdleOne() {
         Client client = new Client();
         Map<UUID, ShareSession.Source> sources = Maps.toMap(TOPICS, client::source);
-        sources.values().iterator().next().partitions().addAll(List.of(0, 1));
+        sources.values().iterator().next().partitions().set(0, 2);
         for (List<Integer> expected : List.of(List.of(3, 3), List.of(4, 2))) {
             requests.add(client.session.exchange(sources, Map.of(), 6, 1 << 20));
             while (!leader.calls.isEmpty()) {
@@ -153,7 +154,7 @@ class ShareSessionModelTest {
                     PARTITIONS.stream().filter(any -> random.nextInt(4) > 0).toList();
             fetched.forEach(one -> sources.computeIfAbsent(one.topic(), this::source)
                     .partitions()
-                    .add(one.number()));
+                    .set(one.number()));
             Map<Message, Kind> kinds = choose(acceptsAll);
             Set<PartitionId> invalid = kinds.keySet().stream()
                     .filter(one -> !holds(one))
@@ -188,7 +189,7 @@ class ShareSessionModelTest {
                     topic,
                     ModelLeader.LEASE_NANOS,
                     ModelLeader.MAX_FAILURES,
-                    new HashSet<>(),
+                    new BitSet(),
                     line -> leader.new Worker(topic, this, line));
         }
 

@@ -29,7 +29,8 @@ public record QueueStorage(Supplier<ClusterImage> image) {
         }
         String readable = readable(topic);
         // Other queues may have been added to the topic, and its own queue may have been deleted without it.
-        List<String> own = topic.queues().keySet().stream()
+        List<String> own = topic.queues().values().stream()
+                .map(QueueEntry::sourceName)
                 .filter(queue -> isReadable(queue, readable))
                 .toList();
         if (!own.isEmpty()) {
@@ -57,7 +58,7 @@ public record QueueStorage(Supplier<ClusterImage> image) {
 
     private static List<QueueSource> sources(Topic topic, String name) {
         QueueEntry queue = topic.queues().get(name);
-        return queue == null || (isStorage(topic) && isReadable(name, readable(topic)))
+        return queue == null || (isStorage(topic) && isReadable(queue.sourceName(), readable(topic)))
                 ? List.of()
                 : List.of(new QueueSource(topic.name(), queue.group()));
     }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * All served APIs. An API is announced only when all of it works, because clients change their behaviour by what is
  * announced. Kafka's own tables ({@code ApiKeys}) are not loaded: they cost a third of a second of CPU time at startup.
  *
- * <p>Some APIs write entries of {@link Formats#SECOND} or {@link Formats#THIRD}.
+ * <p>Some APIs write entries of {@link Formats#SECOND} or later formats.
  * A cluster whose upgrade is not finalised does not announce them.
  */
 public final class Apis {
@@ -43,10 +43,13 @@ public final class Apis {
     private static final Set<Integer> NEED_THIRD_FORMATS =
             Set.of(24, 25, 26, 28, 61, 65, 66, 68, 69, 76, 77, 78, 79, 90, 91, 92);
 
+    private static final short WRITE_TXN_MARKERS = 27;
+
     private final KafkaCore core;
     private final Map<Short, Api> byKey;
     private final Map<Short, Api> withSecondFormats;
     private final Map<Short, Api> withThirdFormats;
+    private final Map<Short, Api> withFourthFormats;
 
     /** @param groups the APIs of consumer groups */
     public Apis(KafkaCore core, List<Api> groups) {
@@ -84,10 +87,11 @@ public final class Apis {
                 Api.of(33, 0, 2, 2, AlterConfigsRequestData::new, new AlterConfigs(core)),
                 Api.of(37, 0, 3, 2, CreatePartitionsRequestData::new, new CreatePartitions(core)),
                 Api.of(44, 0, 1, 1, IncrementalAlterConfigsRequestData::new, new IncrementalAlterConfigs(core)));
-        withThirdFormats = Stream.of(all, changes, groups)
+        withFourthFormats = Stream.of(all, changes, groups)
                 .flatMap(List::stream)
                 .map(this::measured)
                 .collect(Collectors.toUnmodifiableMap(Api::key, Function.identity()));
+        withThirdFormats = Map.copyOf(Maps.filterKeys(withFourthFormats, key -> key != WRITE_TXN_MARKERS));
         withSecondFormats =
                 Map.copyOf(Maps.filterKeys(withThirdFormats, key -> !NEED_THIRD_FORMATS.contains((int) key)));
     }
@@ -106,6 +110,9 @@ public final class Apis {
 
     /** Returns the APIs by key that a cluster with these formats serves. */
     Map<Short, Api> served(int formats) {
+        if (formats >= Formats.FOURTH) {
+            return withFourthFormats;
+        }
         return formats >= Formats.THIRD ? withThirdFormats : formats >= Formats.SECOND ? withSecondFormats : byKey;
     }
 }

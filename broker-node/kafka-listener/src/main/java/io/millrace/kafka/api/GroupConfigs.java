@@ -53,7 +53,9 @@ record GroupConfigs(KafkaCore core, Call call, long deadlineNanos) {
                     new Shown(
                             one.key(),
                             one.in(set),
-                            one.isNumber() ? SettingType.INT : SettingType.STRING,
+                            one.isNumber()
+                                    ? SettingType.INT
+                                    : one.isBoolean() ? SettingType.BOOLEAN : SettingType.STRING,
                             source,
                             List.of(new Shown.Synonym(one.key(), one.in(set), source))));
         }

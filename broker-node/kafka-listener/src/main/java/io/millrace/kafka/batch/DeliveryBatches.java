@@ -49,10 +49,7 @@ public final class DeliveryBatches {
 
     private static ByteBuffer batch(List<Delivery> run, boolean isAppendTime) {
         BatchBuilder builder = new BatchBuilder(bytes(run));
-        for (Delivery one : run) {
-            LogRecord record = one.record();
-            builder.append(Math.max(-1, record.timestamp()), record.key(), record.value(), record.headers());
-        }
+        run.forEach(one -> builder.appendCopy(one.record()));
         ByteBuffer batch = builder.build(Compression.NONE);
         LogRecord first = run.get(0).record();
         BatchHeader.writeOffsetAndEpoch(batch, 0, first.offset(), -1);

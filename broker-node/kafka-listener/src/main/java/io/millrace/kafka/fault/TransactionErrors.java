@@ -1,6 +1,8 @@
 package io.millrace.kafka.fault;
 
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 
 /**
  * Maps the faults of the transaction coordinator to Kafka's codes. A fault whose outcome may be unknown becomes a code
@@ -11,7 +13,11 @@ public final class TransactionErrors {
 
     /** @param knowsFenced whether the request's version has PRODUCER_FENCED */
     public static short code(Throwable failure, boolean knowsFenced) {
-        return switch (Waiting.faultOf(failure, "").code()) {
+        Fault fault = Waiting.faultOf(failure, "");
+        if (fault.code() == ErrorCode.PRODUCER_FENCED && fault.detail() instanceof Fault.Owner) {
+            return KafkaError.INVALID_PRODUCER_ID_MAPPING;
+        }
+        return switch (fault.code()) {
             case NOT_LEADER, STOPPING -> KafkaError.NOT_COORDINATOR;
             case NOT_AUTHORIZED, UNSUPPORTED_VERSION -> KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
             case PRODUCER_FENCED -> knowsFenced ? KafkaError.PRODUCER_FENCED : KafkaError.INVALID_PRODUCER_EPOCH;

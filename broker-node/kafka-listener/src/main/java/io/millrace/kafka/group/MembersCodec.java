@@ -3,6 +3,7 @@ package io.millrace.kafka.group;
 import com.google.common.collect.ImmutableSet;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.millrace.broker.group.ShareGroups;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.internal.v1.AssignedTopic;
 import io.millrace.internal.v1.ConsumerMemberState;
@@ -17,6 +18,7 @@ import io.millrace.kafka.group.state.NamedPartition;
 import io.millrace.kafka.group.state.Snapshot;
 import io.millrace.kafka.group.state.StoredGroup;
 import io.millrace.kafka.group.state.Target;
+import io.millrace.kafka.group.state.WholeTopics;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.row.MembersRow;
 import java.util.HashMap;
@@ -30,8 +32,10 @@ import java.util.UUID;
 final class MembersCodec {
     private MembersCodec() {}
 
-    static byte[] encode(StoredGroup group) {
-        return message(group).toByteArray();
+    static byte[] encode(StoredGroup group, int formats) {
+        boolean listsAll = group.isShare() && formats < Formats.FOURTH;
+        return message(listsAll ? WholeTopics.expand((ConsumerSnapshot) group) : group)
+                .toByteArray();
     }
 
     static GroupMembers message(StoredGroup group) {
@@ -109,12 +113,13 @@ final class MembersCodec {
             throw new IllegalStateException("cannot parse the stored members of the group", e);
         }
         if (in.hasConsumer()) {
-            return new ConsumerSnapshot(
+            ConsumerSnapshot group = new ConsumerSnapshot(
                     stored.generation(),
                     in.getConsumer().getGroupEpoch(),
                     in.getConsumer().getTargetEpoch(),
                     in.getMembersList().stream().map(MembersCodec::consumer).toList(),
                     ShareGroups.isShare(in));
+            return group.isShare() ? WholeTopics.collapse(group) : group;
         }
         return new Snapshot(
                 stored.generation(),

@@ -93,7 +93,8 @@ final class RunningGroup {
                 ? new ConsumerGroup(consumers, limits.maxMembers(), thread.nanos())
                 : new ClassicGroup((Snapshot) stored, limits, thread.nanos());
         this.targets = new TargetUpdater(this, assignors, thread);
-        this.writes = new MemberWrites(opened, thread);
+        this.writes = new MemberWrites(
+                opened, thread, () -> assignors.partitions().image().formats());
         this.memory = memory;
         this.stableSince = thread.nanos();
         perform(List.of());
@@ -221,6 +222,10 @@ final class RunningGroup {
         GroupSetting interval = group.isShare()
                 ? GroupSetting.SHARE_HEARTBEAT_INTERVAL_MS
                 : GroupSetting.CONSUMER_HEARTBEAT_INTERVAL_MS;
+        GroupSetting assignments = group.isShare()
+                ? GroupSetting.SHARE_ASSIGNMENT_INTERVAL_MS
+                : GroupSetting.CONSUMER_ASSIGNMENT_INTERVAL_MS;
+        targets.configure(assignments.numberIn(settings));
         group.configure(session.numberIn(settings), interval.numberIn(settings));
         boolean isAccepted = group.error(beat) == KafkaError.NONE;
         if (isAccepted) {

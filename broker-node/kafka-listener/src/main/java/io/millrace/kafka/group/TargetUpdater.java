@@ -54,6 +54,11 @@ final class TargetUpdater {
 
     private long imageVersion = OUTDATED;
     private long warnAfter = Long.MIN_VALUE;
+    private long intervalNanos;
+
+    /** When the target last changed; null: not at this coordinator. */
+    private @Nullable Long changedAt;
+
     private boolean isBusy;
 
     /** What the updaters of all groups share. */
@@ -84,9 +89,17 @@ final class TargetUpdater {
         }
     }
 
-    /** Starts a computation if one is needed. */
+    /** Sets the minimum time between two changes of the target. */
+    void configure(int intervalMillis) {
+        intervalNanos = TimeUnit.MILLISECONDS.toNanos(intervalMillis);
+    }
+
+    /** Starts a computation if one is needed and due. Each heartbeat calls this. */
     void update() {
         if (isBusy || owner.isClosed() || !(owner.state() instanceof ConsumerGroup group) || group.isIdle()) {
+            return;
+        }
+        if (changedAt != null && thread.nanos() - changedAt < intervalNanos) {
             return;
         }
         long version = services.partitions().image().version();
@@ -162,7 +175,11 @@ final class TargetUpdater {
             retry(result.missing().get(0).message());
         }
         if (!owner.isClosed() && owner.state() == group) {
+            int before = group.targetEpoch();
             owner.perform(group.assign(target, thread.nanos()));
+            if (group.targetEpoch() != before) {
+                changedAt = thread.nanos();
+            }
         }
     }
 

@@ -6,7 +6,7 @@ import com.google.re2j.PatternSyntaxException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Compiles the RE2 expressions to which consumers subscribe. Matching takes linear time. */
+/** Compiles the RE2 expressions that select topics or transactional IDs. Matching takes linear time. */
 public final class TopicPattern {
     /** Maximum length of an expression with its counted repetitions written out, as RE2/J compiles them. */
     private static final int MAX_EXPANDED_LENGTH = 4_096;
@@ -44,8 +44,8 @@ public final class TopicPattern {
         }
     }
 
-    /** Returns a test of whole topic names, for an expression without an {@link #error}. */
-    static Predicate<String> compile(String expression) {
+    /** Returns a test of whole names, for an expression without an {@link #error}. */
+    public static Predicate<String> compile(String expression) {
         return Pattern.compile(expression)::matches;
     }
 

@@ -68,6 +68,6 @@ class ApisTest {
                         .finalizedFeatures()
                         .find("transaction.version"))
                 .isNull();
-        assertThat(apis.served(Formats.THIRD).keySet()).containsAll(third);
+        assertThat(apis.served(Formats.THIRD).keySet()).containsAll(third).doesNotContain(ApiKeys.WRITE_TXN_MARKERS.id);
     }
 }

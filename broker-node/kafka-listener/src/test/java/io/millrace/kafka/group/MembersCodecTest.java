@@ -3,6 +3,10 @@ package io.millrace.kafka.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.internal.v1.GroupMembers;
+import io.millrace.kafka.group.state.ConsumerGroup;
+import io.millrace.kafka.group.state.ConsumerHeartbeat;
 import io.millrace.kafka.group.state.ConsumerMember;
 import io.millrace.kafka.group.state.ConsumerSnapshot;
 import io.millrace.kafka.group.state.Holding;
@@ -14,8 +18,10 @@ import io.millrace.replication.state.row.MembersRow;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class MembersCodecTest {
@@ -37,7 +43,7 @@ class MembersCodecTest {
         ConsumerSnapshot group = new ConsumerSnapshot(9, 8, 7, List.of(member));
         byte[] bytes = HexFormat.of().parseHex(GOLDEN);
 
-        assertThat(MembersCodec.encode(group)).isEqualTo(bytes);
+        assertThat(MembersCodec.encode(group, Formats.THIRD)).isEqualTo(bytes);
         assertThat(MembersCodec.decode(new MembersRow.Stored(9, 1, bytes))).isEqualTo(group);
     }
 
@@ -45,8 +51,31 @@ class MembersCodecTest {
     void aShareGroupDiffersOnlyInItsProtocolType() {
         ConsumerSnapshot group = new ConsumerSnapshot(9, 8, 7, List.of(), true);
         byte[] bytes = HexFormat.of().parseHex("0a0573686172652a0408081007");
-        assertThat(MembersCodec.encode(group)).isEqualTo(bytes);
+        assertThat(MembersCodec.encode(group, Formats.THIRD)).isEqualTo(bytes);
         assertThat(MembersCodec.decode(new MembersRow.Stored(9, 0, bytes))).isEqualTo(group);
+    }
+
+    @Test
+    void theSizeOfAShareGroupIsIndependentOfItsPartitions() throws Exception {
+        List<NamedPartition> all =
+                IntStream.range(0, 1_000).mapToObj(MembersCodecTest::partition).toList();
+        ConsumerGroup group = new ConsumerGroup(new ConsumerSnapshot(0, 0, 0, List.of(), true), 1, 0);
+        var join = new ConsumerHeartbeat("m", "", "", "", 0, 0, Set.of("t"), null, null, null, Set.of());
+        group.heartbeat(1, join, 0);
+        group.assign(Objects.requireNonNull(Target.compute(group.snapshot(), topic -> all, any -> Set.of())), 0);
+        group.heartbeat(2, join, 0);
+        ConsumerSnapshot state = group.snapshot();
+        byte[] compact = MembersCodec.encode(state, Formats.FOURTH);
+        byte[] listed = MembersCodec.encode(state, Formats.THIRD);
+
+        assertThat(group.heapBytes()).isLessThan(2_000);
+        assertThat(compact).hasSizeLessThan(100);
+        assertThat(GroupMembers.parseFrom(listed).getMembers(0).getTopics(0).getPartitionsCount())
+                .isEqualTo(1_000);
+        for (byte[] bytes : List.of(compact, listed)) {
+            assertThat(MembersCodec.decode(new MembersRow.Stored(state.generation(), 1, bytes)))
+                    .isEqualTo(state);
+        }
     }
 
     private static NamedPartition partition(int number) {

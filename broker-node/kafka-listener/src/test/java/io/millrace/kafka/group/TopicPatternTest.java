@@ -34,4 +34,9 @@ class TopicPatternTest {
                 .accepts("b")
                 .rejects("c");
     }
+
+    @Test
+    void aTransactionalIdMayHaveAnyLetter() {
+        assertThat(TopicPattern.compile("(?i).*b.*")).accepts("\u1c80B").rejects("\u1c80");
+    }
 }

@@ -42,7 +42,7 @@ record UserRights(Access access, Rules rules, Set<String> subjects, Caller calle
                 boolean isWide = !names(own, Resource.Kind.QUEUE, Access.SHARE_PREFIX);
                 result = both(result, decide(operation.onSharedTopic(), topic), isWide);
                 result = both(result, byName(operation.onShareGroup(), Resource.group(source.group())), isWide);
-            } else if (operation == Operation.READ) {
+            } else if (operation == Operation.READ && !queue.equals(Resource.EVERY_QUEUE)) {
                 result = both(result, decide(operation, topic), false);
             } else if (operation == Operation.WRITE) {
                 result = both(result, decide(operation, topic), mayCreate(queue, topic));

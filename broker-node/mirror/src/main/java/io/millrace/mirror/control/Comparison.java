@@ -168,14 +168,22 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
             // The link copies no configs to a group that is in use here.
             TargetGroups.Entry here = sides.target().get(name);
             Map<String, String> settings = mirror == null && !here.isInUse()
-                    ? sides.validSettings(name)
+                    ? sides.validSettings(plan, name)
                     : here.group().getSettingsMap();
-            return isEmpty || (isEarliest(sides.validSettings(name)) && isEarliest(settings))
+            return isEmpty || (isEarliest(sides.validSettings(plan, name)) && isEarliest(settings))
                     ? Finding.EQUAL
                     : new Finding(
                             State.DIFFERENT,
-                            "has no stored start offset at the source, so it would start at the "
-                                    + (isEarliest(settings) ? "beginning" : "end") + " here." + SET_START);
+                            "has no stored start offset at the source, so it would start at the " + start(settings)
+                                    + " here." + SET_START);
+        }
+
+        private static String start(Map<String, String> settings) {
+            return switch (GroupSetting.SHARE_AUTO_OFFSET_RESET.in(settings)) {
+                case "earliest" -> "beginning";
+                case "latest" -> "end";
+                default -> "time that share.auto.offset.reset sets";
+            };
         }
 
         private static boolean isEarliest(Map<String, String> settings) {
@@ -281,7 +289,8 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
                 return new Finding(State.MOVED, "has offsets only here");
             }
             long start = Math.max(ours.getOffset(), log.getLogStart());
-            return start >= log.getLogEnd() || (start == log.getLogStart() && isEarliest(sides.validSettings(name)))
+            return start >= log.getLogEnd()
+                            || (start == log.getLogStart() && isEarliest(sides.validSettings(plan, name)))
                     ? Finding.EQUAL
                     : new Finding(
                             State.DIFFERENT,

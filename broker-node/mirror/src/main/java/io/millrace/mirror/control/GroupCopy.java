@@ -85,7 +85,7 @@ final class GroupCopy {
                 copyOffsets(plan, topics, sides, name, isAtSource);
             }
             if (sides.settings().values().containsKey(name) && sides.mayRead(name, sourceNames)) {
-                copySettings(sides, name);
+                copySettings(plan, sides, name);
             }
             return name;
         });
@@ -99,12 +99,12 @@ final class GroupCopy {
         return faults;
     }
 
-    private void copySettings(GroupSides sides, String name) {
+    private void copySettings(LinkPlan plan, GroupSides sides, String name) {
         TargetGroups.Entry here = sides.target().get(name);
         if (here.isInUse() || sides.target().coverage() != Coverage.COMPLETE) {
             return;
         }
-        Map<String, String> wanted = sides.validSettings(name);
+        Map<String, String> wanted = sides.validSettings(plan, name);
         Map<String, @Nullable String> changes = new HashMap<>();
         copiedSettings.getOrDefault(name, Set.of()).forEach(key -> changes.put(key, null));
         changes.putAll(wanted);

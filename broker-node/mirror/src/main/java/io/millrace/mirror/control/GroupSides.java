@@ -78,10 +78,11 @@ record GroupSides(
     }
 
     /** Returns the configs of a group at the source that are valid here. */
-    Map<String, String> validSettings(String name) {
+    Map<String, String> validSettings(LinkPlan plan, String name) {
         Map<String, String> valid = new TreeMap<>();
         settings.values().getOrDefault(name, Map.of()).forEach((key, value) -> {
-            ItemResult<String> normal = ItemResult.attempt(() -> GroupSetting.normalize(key, value));
+            ItemResult<String> normal = ItemResult.attempt(
+                    () -> GroupSetting.normalize(key, value, plan.image().formats()));
             if (normal.fault() == null) {
                 valid.put(key, normal.get());
             }

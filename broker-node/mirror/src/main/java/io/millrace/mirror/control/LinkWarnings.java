@@ -131,7 +131,7 @@ record LinkWarnings(LinkPlan plan, LinkView view) {
         });
     }
 
-    private static List<String> groupSettings(GroupSides sides, Set<String> topics) {
+    private List<String> groupSettings(GroupSides sides, Set<String> topics) {
         List<String> warnings = new ArrayList<>();
         SortedMap<String, String> unread =
                 new TreeMap<>(Maps.filterKeys(sides.settings().problems(), name -> sides.mayRead(name, topics)));
@@ -146,7 +146,7 @@ record LinkWarnings(LinkPlan plan, LinkView view) {
             boolean isCopied = !here.isInUse()
                     && !sides.faults().containsKey(name)
                     && sides.target().coverage() == Coverage.COMPLETE;
-            sides.validSettings(name).forEach((key, value) -> {
+            sides.validSettings(plan, name).forEach((key, value) -> {
                 if (isCopied || value.equals(here.group().getSettingsMap().get(key))) {
                     skipped.remove(key);
                 }

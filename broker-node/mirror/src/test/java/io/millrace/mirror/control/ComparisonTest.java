@@ -208,13 +208,13 @@ final class ComparisonTest {
                 List.of("b*", "typo"),
                 "",
                 false);
-        configs = Map.of(GROUP, Map.of("share.isolation.level", "read_uncommitted", "share.delivery.count.limit", "3"));
+        configs = Map.of(GROUP, Map.of("streams.num.standby.replicas", "1", "share.delivery.count.limit", "3"));
         assertThat(describe(Links.WEEK).getWarningsList())
                 .satisfiesExactly(
                         one -> assertThat(one).contains("__x has no effect"),
                                 one -> assertThat(one).contains("pay* matches nothing"),
                         one -> assertThat(one).contains("typo matches nothing"),
-                                one -> assertThat(one).endsWith("copied: share.isolation.level=read_uncommitted"));
+                                one -> assertThat(one).endsWith("copied: streams.num.standby.replicas=1"));
     }
 
     @Test

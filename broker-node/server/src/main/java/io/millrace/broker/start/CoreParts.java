@@ -319,6 +319,7 @@ public record CoreParts(
         TransactionCoordinator coordinator = new TransactionCoordinator(
                 partitions, calls, thread, host.config().limits(), stats);
         coordinator.start(shards, sweeper);
+        coordinator.aborts().register();
         return new NativeTransactions(
                 coordinator,
                 resolver,

@@ -12,8 +12,9 @@ import io.millrace.replication.state.transaction.Participant;
 import io.millrace.replication.state.transaction.Participation;
 import io.millrace.replication.state.transaction.Transaction;
 import io.millrace.storage.Rows;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +24,13 @@ public record TransactionReads(GroupReads.Source source) {
     /** A transactional ID, and the participants of its active transaction. */
     public record Described(Transaction transaction, List<Participant> participants) {}
 
-    /** @param firstOffset of the producer's open transaction; -1: none */
-    public record ActiveProducer(long producerId, Producer state, long firstOffset) {}
+    /**
+     * A producer that has written to a partition.
+     *
+     * @param lastSequence -1: it has no sequences, as in a native transaction
+     * @param firstOffset of the producer's open transaction; -1: none
+     */
+    public record ActiveProducer(long producerId, short epoch, int lastSequence, long timeMicros, long firstOffset) {}
 
     /** Returns null if the shard has no such id. */
     public @Nullable Described describe(String id) {
@@ -60,18 +66,36 @@ public record TransactionReads(GroupReads.Source source) {
         return source.read(rows -> PartitionRow.get(rows, handle));
     }
 
-    /** Returns at most {@code limit} idempotent producers of a partition, by id. */
+    /** Returns at most {@code limit} producers of a partition. Those with open records come first. */
     public List<ActiveProducer> producers(int partition, int limit) {
         return read(rows -> {
-            List<ActiveProducer> found = new ArrayList<>();
-            ProducerRow.scanPartition(
-                    rows,
-                    partition,
-                    (id, state) -> found.size() < limit
-                            && found.add(new ActiveProducer(
-                                    id, state, OpenRows.get(rows, partition, id).firstOffset())));
-            return found;
+            Map<Long, ActiveProducer> found = new LinkedHashMap<>();
+            for (OpenRows.Keyed row : OpenRows.open(rows, partition)) {
+                long id = row.key().producerId();
+                Participation open = row.state();
+                if (open.hasRecords() && found.size() < limit) {
+                    Producer state = ProducerRow.get(rows, partition, id);
+                    found.put(
+                            id,
+                            state != null && state.epoch() == open.epoch()
+                                    ? producer(id, state, open.firstOffset())
+                                    : new ActiveProducer(
+                                            id, open.epoch(), -1, open.changedMicros(), open.firstOffset()));
+                }
+            }
+            ProducerRow.scanPartition(rows, partition, (id, state) -> {
+                if (found.size() < limit) {
+                    found.putIfAbsent(id, producer(id, state, -1));
+                }
+                return found.size() < limit;
+            });
+            return List.copyOf(found.values());
         });
+    }
+
+    private static ActiveProducer producer(long id, Producer state, long firstOffset) {
+        Producer.Batch last = state.batches().get(state.batches().size() - 1);
+        return new ActiveProducer(id, state.epoch(), last.lastSequence(), last.timeMicros(), firstOffset);
     }
 
     /** Returns whether the last stable offset of a partition differs from what its open transactions imply. */

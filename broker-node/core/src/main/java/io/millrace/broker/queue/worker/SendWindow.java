@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #MAX_BYTES}, so a client has at most one large message at a time.
  */
 public final class SendWindow implements DeliveryWindow, AutoCloseable {
-    static final int MAX_BYTES = 2 << 20;
+    public static final int MAX_BYTES = 2 << 20;
 
     /** The size of a grant that small deliveries share. */
     private static final int SHARED_BYTES = 64 << 10;

@@ -11,6 +11,10 @@ import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.kafka.group.state.ConsumerMember;
 import io.millrace.kafka.group.state.ConsumerSnapshot;
 import io.millrace.kafka.group.state.NamedPartition;
+import io.millrace.kafka.group.state.WholeTopics;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
@@ -24,16 +28,44 @@ import org.apache.kafka.common.message.ShareGroupDescribeResponseData.TopicParti
 record ShareGroupDescribe(KafkaCore core, KafkaGroupCoordinator groups)
         implements Api.Handler<ShareGroupDescribeRequestData> {
 
+    private static final int MAX_ASSIGNMENT_BYTES = 16 << 20;
+
     @Override
     public CompletableFuture<ShareGroupDescribeResponseData> answer(ShareGroupDescribeRequestData request, Call call) {
         long deadline = core.deadline(0);
-        return KafkaCore.run(
-                core.calls(),
-                () -> new ShareGroupDescribeResponseData()
-                        .setGroups(request.groupIds().stream()
-                                .distinct()
-                                .map(name -> describe(call, name, request.includeAuthorizedOperations(), deadline))
-                                .toList()));
+        return KafkaCore.run(core.calls(), () -> describe(request, call, deadline))
+                .thenCompose(described -> LargeResponses.build(
+                        core,
+                        call,
+                        described.stream()
+                                .mapToLong(ShareGroupDescribe::assignmentBytes)
+                                .sum(),
+                        () -> new ShareGroupDescribeResponseData().setGroups(described)));
+    }
+
+    /** A response lists each partition of each member, so it can be much larger than its groups. */
+    private List<DescribedGroup> describe(ShareGroupDescribeRequestData request, Call call, long deadline) {
+        List<DescribedGroup> described = new ArrayList<>();
+        long leftBytes = MAX_ASSIGNMENT_BYTES;
+        for (String name : new LinkedHashSet<>(request.groupIds())) {
+            DescribedGroup group = describe(call, name, request.includeAuthorizedOperations(), deadline);
+            if (assignmentBytes(group) > leftBytes) {
+                group.setMembers(List.of())
+                        .setErrorCode(KafkaError.INVALID_REQUEST)
+                        .setErrorMessage("The assignments exceed " + MAX_ASSIGNMENT_BYTES
+                                + " bytes. Describe fewer groups at once, or use: millrace group describe");
+            }
+            leftBytes -= assignmentBytes(group);
+            described.add(group);
+        }
+        return described;
+    }
+
+    private static long assignmentBytes(DescribedGroup group) {
+        return group.members().stream()
+                .flatMap(member -> member.assignment().topicPartitions().stream())
+                .mapToLong(topic -> (long) Integer.BYTES * topic.partitions().size())
+                .sum();
     }
 
     private DescribedGroup describe(Call call, String name, boolean withOperations, long deadline) {
@@ -66,13 +98,12 @@ record ShareGroupDescribe(KafkaCore core, KafkaGroupCoordinator groups)
     }
 
     private static Member member(Call call, String group, ConsumerMember one) {
-        List<TopicPartitions> assigned = NamedPartition.byTopic(
-                        one.holding().assigned().keySet())
-                .stream()
-                .map(topic -> new TopicPartitions()
-                        .setTopicId(KafkaCore.id(topic.id()))
-                        .setTopicName(topic.name())
-                        .setPartitions(topic.numbers()))
+        List<TopicPartitions> assigned = one.holding().assigned().keySet().stream()
+                .sorted(Comparator.comparing(NamedPartition::topic))
+                .map(last -> new TopicPartitions()
+                        .setTopicId(KafkaCore.id(last.id().topic()))
+                        .setTopicName(last.topic())
+                        .setPartitions(WholeTopics.numbers(last)))
                 .toList();
         return new Member()
                 .setMemberId(one.id())

@@ -12,6 +12,7 @@ import io.millrace.kafka.group.KafkaGroupCoordinator;
 import io.millrace.kafka.group.state.Action;
 import io.millrace.kafka.group.state.ConsumerHeartbeat;
 import io.millrace.kafka.group.state.NamedPartition;
+import io.millrace.kafka.group.state.WholeTopics;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
 /** Joins or leaves a share group, extends a member's session, and returns its partitions. */
 record ShareGroupHeartbeat(KafkaCore core, KafkaGroupCoordinator groups)
         implements Api.Handler<ShareGroupHeartbeatRequestData> {
+
+    private static final int TOPIC_BYTES = 128;
 
     @Override
     public CompletableFuture<ShareGroupHeartbeatResponseData> answer(
@@ -71,9 +74,14 @@ record ShareGroupHeartbeat(KafkaCore core, KafkaGroupCoordinator groups)
         return opened.thenCompose(done -> groups.shareHeartbeat(call.login(), request.groupId(), beat))
                 .thenCompose(result -> {
                     Set<NamedPartition> assigned = result.assignment();
-                    long bytes = assigned == null ? 0 : (long) ConsumerGroupHeartbeat.PARTITION_BYTES * assigned.size();
+                    long bytes = assigned == null ? 0 : bytes(assigned);
                     return LargeResponses.build(core, call, bytes, () -> response(beat.id(), result));
                 });
+    }
+
+    /** Returns the size of an assignment in a response. */
+    static long bytes(Set<NamedPartition> assigned) {
+        return (long) TOPIC_BYTES * assigned.size() + Integer.BYTES * WholeTopics.count(assigned);
     }
 
     private static void check(ShareGroupHeartbeatRequestData request) {
@@ -102,10 +110,10 @@ record ShareGroupHeartbeat(KafkaCore core, KafkaGroupCoordinator groups)
         return assigned == null
                 ? response
                 : response.setAssignment(new Assignment()
-                        .setTopicPartitions(NamedPartition.byTopic(assigned).stream()
-                                .map(topic -> new TopicPartitions()
-                                        .setTopicId(KafkaCore.id(topic.id()))
-                                        .setPartitions(topic.numbers()))
+                        .setTopicPartitions(assigned.stream()
+                                .map(last -> new TopicPartitions()
+                                        .setTopicId(KafkaCore.id(last.id().topic()))
+                                        .setPartitions(WholeTopics.numbers(last)))
                                 .toList()));
     }
 

@@ -1,7 +1,6 @@
 package io.millrace.kafka.api.share;
 
 import com.google.common.collect.Iterables;
-import com.google.common.collect.Sets;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.group.GroupMemory;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -12,19 +11,20 @@ import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.broker.share.Acknowledgement;
 import io.millrace.broker.share.ShareQueues;
 import io.millrace.broker.share.ShareSession;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.queue.QueueChange.Kind;
+import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -36,7 +36,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class OpenSession {
     private static final int SESSION_BYTES = 1024;
-    private static final int PARTITION_BYTES = 128;
+
+    /** Each request checks all partitions of its session, and its response may have an error for each. */
+    private static final int MAX_PARTITIONS = 100_000;
 
     /** The longest wait of a fetch with an error. Without any, the client would spin until it has new metadata. */
     private static final long ERROR_WAIT_MILLIS = 100;
@@ -45,7 +47,7 @@ final class OpenSession {
     private final ShareSession session;
     private final GroupMemory memory;
     private final GroupMemory.Account account;
-    private final Set<PartitionId> partitions = new TreeSet<>(ShareRequest.ORDER);
+    private SessionPartitions partitions = SessionPartitions.NONE;
     private int nextEpoch;
     private int lockMillis;
     private boolean isClosed;
@@ -65,24 +67,28 @@ final class OpenSession {
     void advance(ShareRequest request, Call call) {
         ShareRequest.Fetch fetch = request.fetch();
         if (fetch != null) {
-            long added =
-                    Sets.difference(request.partitions().keySet(), partitions).size();
+            String resource = GroupName.resource(request.group());
+            SessionPartitions next = (request.epoch() == ShareRequest.OPEN ? SessionPartitions.NONE : partitions)
+                    .changed(request.partitions().keySet(), fetch.forgotten());
+            if (next.size() > MAX_PARTITIONS) {
+                throw Faults.failed(
+                        ErrorCode.OVERLOADED,
+                        resource,
+                        "A share session can have at most " + MAX_PARTITIONS
+                                + " partitions. Subscribe to fewer topics.");
+            }
             memory.admit(
                     call.login(),
-                    (nextEpoch == 0 ? SESSION_BYTES : 0) + PARTITION_BYTES * added,
-                    GroupName.resource(request.group()));
-            if (request.epoch() == ShareRequest.OPEN) {
-                partitions.clear();
-            }
-            partitions.addAll(request.partitions().keySet());
-            fetch.forgotten().forEach(partitions::remove);
+                    (nextEpoch == 0 ? SESSION_BYTES : 0) + next.heapBytes() - partitions.heapBytes(),
+                    resource);
+            partitions = next;
         }
         nextEpoch = request.epoch() == Integer.MAX_VALUE ? 1 : request.epoch() + 1;
         account();
     }
 
     private void account() {
-        account.settle(isClosed ? 0 : SESSION_BYTES + (long) PARTITION_BYTES * partitions.size() + session.heapBytes());
+        account.settle(isClosed ? 0 : SESSION_BYTES + partitions.heapBytes() + session.heapBytes());
     }
 
     CompletableFuture<ShareResponse> run(ShareRequest request, Call call) {
@@ -92,7 +98,10 @@ final class OpenSession {
         Map<PartitionId, List<Acknowledgement>> acknowledgements = acknowledgements(request, call, refused);
         ShareRequest.Fetch fetch = request.fetch();
         CompletableFuture<ShareSession.Result> result;
-        if (fetch == null || fetch.maxRecords() <= 0 || partitions.isEmpty() || request.epoch() == ShareRequest.CLOSE) {
+        if (fetch == null
+                || fetch.maxRecords() <= 0
+                || partitions.size() == 0
+                || request.epoch() == ShareRequest.CLOSE) {
             unreadable.clear();
             result = session.exchange(sources, acknowledgements, 0, 0);
         } else {
@@ -138,7 +147,10 @@ final class OpenSession {
         request.partitions().forEach((partition, batches) -> {
             try {
                 if (!batches.isEmpty()) {
-                    all.put(place(call, partition).id(), ShareRequest.acknowledgements(batches));
+                    Topic topic = place(call, partition).topic();
+                    List<Acknowledgement> some = ShareRequest.acknowledgements(batches);
+                    checkRenewals(topic, request.group(), some);
+                    all.put(partition, some);
                 }
             } catch (FaultException e) {
                 refused.put(partition, e.fault());
@@ -147,14 +159,27 @@ final class OpenSession {
         return all;
     }
 
+    private static void checkRenewals(Topic topic, String group, List<Acknowledgement> acknowledgements) {
+        QueueEntry queue = ShareQueues.find(topic, group);
+        if (queue != null
+                && queue.share().refusesRenewals()
+                && acknowledgements.stream().anyMatch(one -> one.kind() == Kind.EXTEND)) {
+            // Kafka reports this as it does an expired lock.
+            throw Faults.failed(
+                    ErrorCode.LEASE_EXPIRED,
+                    GroupName.resource(group),
+                    "The group does not allow renewing locks. Set share.renew.acknowledge.enable to true.");
+        }
+    }
+
     private Map<UUID, ShareSession.Source> sources(String group, Call call, Map<PartitionId, Fault> unreadable) {
         Map<UUID, ShareSession.Source> sources = new HashMap<>();
-        for (PartitionId partition : partitions) {
+        for (PartitionId partition : partitions.all()) {
             try {
                 Topic topic = place(call, partition).topic();
                 sources.computeIfAbsent(topic.id(), any -> source(topic, group, call))
                         .partitions()
-                        .add(partition.number());
+                        .set(partition.number());
             } catch (FaultException e) {
                 unreadable.put(partition, e.fault());
             }
@@ -181,7 +206,7 @@ final class OpenSession {
                 queue.id(),
                 TimeUnit.MILLISECONDS.toNanos(lockMillis),
                 queue.settings().maxFailures(),
-                new HashSet<>(),
+                new BitSet(),
                 worker -> core.core().queues().dispatch().join(topic, queue, UUID.randomUUID(), options, worker));
     }
 

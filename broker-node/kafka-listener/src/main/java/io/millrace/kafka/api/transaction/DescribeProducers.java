@@ -8,9 +8,7 @@ import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.replication.read.TransactionReads;
-import io.millrace.replication.state.Producer;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
@@ -49,15 +47,13 @@ record DescribeProducers(KafkaCore core) implements Api.Handler<DescribeProducer
             Place place = core.core().partitions().place(call.caller(), null, topic, number);
             for (TransactionReads.ActiveProducer one :
                     place.shard().transactions().producers(place.status().handle(), limit)) {
-                List<Producer.Batch> batches = one.state().batches();
-                Producer.Batch last = batches.get(batches.size() - 1);
                 response.activeProducers()
                         .add(new ProducerState()
                                 .setProducerId(one.producerId())
-                                .setProducerEpoch(one.state().epoch())
-                                .setLastSequence(last.lastSequence())
+                                .setProducerEpoch(one.epoch())
+                                .setLastSequence(one.lastSequence())
                                 .setLastTimestamp(TimeUnit.MICROSECONDS.toMillis(
-                                        place.shard().time().date(last.timeMicros())))
+                                        place.shard().time().date(one.timeMicros())))
                                 .setCurrentTxnStartOffset(one.firstOffset()));
             }
             return response;

@@ -1,13 +1,16 @@
 package io.millrace.kafka.api.transaction;
 
+import com.google.common.base.Strings;
 import io.millrace.broker.transaction.TransactionInspector;
 import io.millrace.broker.transaction.TransactionInspector.Summary;
+import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.KafkaCore;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.fault.TransactionErrors;
+import io.millrace.kafka.group.TopicPattern;
 import io.millrace.replication.state.transaction.Transaction;
 import io.millrace.replication.state.transaction.Transaction.State;
 import java.util.Arrays;
@@ -76,13 +79,19 @@ record DescribeTransactions(KafkaCore core) {
 
     CompletableFuture<ListTransactionsResponseData> list(ListTransactionsRequestData request, Call call) {
         return KafkaCore.run(core.bulkCalls(), () -> {
+            String pattern = Strings.nullToEmpty(request.transactionalIdPattern());
+            if (TopicPattern.error(pattern) != null) {
+                return new ListTransactionsResponseData().setErrorCode(KafkaError.INVALID_REGULAR_EXPRESSION);
+            }
+            Predicate<String> ids = pattern.isEmpty() ? any -> true : matcher(pattern);
             Set<String> states = new HashSet<>(request.stateFilters());
             Set<Long> producers = new HashSet<>(request.producerIdFilters());
             Predicate<Summary> filter = one -> (states.isEmpty()
                             || states.contains(name(one.transaction().state())))
                     && (producers.isEmpty()
                             || producers.contains(one.transaction().current().producerId()))
-                    && (request.durationFilter() < 0 || one.ageMillis() > request.durationFilter());
+                    && (request.durationFilter() < 0 || one.ageMillis() > request.durationFilter())
+                    && ids.test(one.id());
             ListTransactionsResponseData response = new ListTransactionsResponseData()
                     .setUnknownStateFilters(states.stream()
                             .filter(DescribeTransactions::isUnknown)
@@ -95,6 +104,19 @@ record DescribeTransactions(KafkaCore core) {
                 return response.setErrorCode(KafkaError.COORDINATOR_LOAD_IN_PROGRESS);
             }
         });
+    }
+
+    /** The test fails after the request timeout, because a shard may have millions of long IDs. */
+    private Predicate<String> matcher(String pattern) {
+        Predicate<String> matches = TopicPattern.compile(pattern);
+        long deadline = core.deadline(0);
+        return id -> {
+            if (core.nanos().getAsLong() - deadline > 0) {
+                throw Faults.failed(
+                        ErrorCode.DEADLINE_EXCEEDED, "", "Matching the IDs has timed out. Use a simpler pattern.");
+            }
+            return matches.test(id);
+        };
     }
 
     private static ListTransactionsResponseData.TransactionState listed(Summary one) {

@@ -97,6 +97,10 @@ public final class ConsumerGroup implements KafkaGroup {
         return groupEpoch > targetEpoch;
     }
 
+    public int targetEpoch() {
+        return targetEpoch;
+    }
+
     /** Returns a stored generation: the next coordinator could give an unstored one to a later state. */
     @Override
     public int generation() {

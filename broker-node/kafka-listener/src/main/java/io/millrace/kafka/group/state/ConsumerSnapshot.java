@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
  * @param generation rises with every change
  * @param groupEpoch rises when the target has to be computed again; no member has a higher epoch
  * @param targetEpoch the group epoch for which the members' targets were computed
- * @param isShare whether the group is a share group, whose members all get all partitions of their topics
+ * @param isShare whether the group is a share group, whose members get {@link WholeTopics}
  */
 public record ConsumerSnapshot(
         int generation, int groupEpoch, int targetEpoch, List<ConsumerMember> members, boolean isShare)

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,19 +47,15 @@ public record Target(int epoch, Map<String, Share> shares) {
         }
         members.sort(Comparator.comparing(ConsumerMember::key));
         List<Set<NamedPartition>> assigned = group.isShare()
-                ? members.stream().map(one -> all(one, topics)).toList()
+                ? members.stream()
+                        .map(one -> WholeTopics.of(one.topics(), topics))
+                        .toList()
                 : group.assignor().assign(members, topics);
         Map<String, Share> shares = new HashMap<>();
         for (int i = 0; i < members.size(); i++) {
             shares.put(members.get(i).key(), new Share(members.get(i).target().matched(), assigned.get(i)));
         }
         return new Target(group.groupEpoch(), shares);
-    }
-
-    private static Set<NamedPartition> all(ConsumerMember member, TopicLookup topics) {
-        return member.topics().stream()
-                .flatMap(topic -> topics.partitions(topic).stream())
-                .collect(Collectors.toSet());
     }
 
     Share of(ConsumerMember member) {

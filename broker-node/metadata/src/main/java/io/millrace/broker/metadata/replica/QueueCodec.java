@@ -29,6 +29,7 @@ public final class QueueCodec {
                 .setMirrored(queue.mirrored())
                 .setFormerName(queue.formerName())
                 .setMaxLeases(queue.share().maxLeases())
+                .setRefusesRenewals(queue.share().refusesRenewals())
                 .setReadsUncommitted(queue.share().readsUncommitted())
                 .setStartMillis(queue.share().startMillis())
                 .setLeaseMillis(settings.leaseMillis())
@@ -83,7 +84,8 @@ public final class QueueCodec {
                         row.getDeadLetterTopic()),
                 row.getGroup(),
                 row.getMirrored(),
-                new ShareRules(row.getMaxLeases(), row.getReadsUncommitted(), row.getStartMillis()),
+                new ShareRules(
+                        row.getMaxLeases(), row.getReadsUncommitted(), row.getStartMillis(), row.getRefusesRenewals()),
                 row.getFormerName());
     }
 }

@@ -1,6 +1,7 @@
 package io.millrace.replication.state.command;
 
 import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.CommandResult.Refused;
 import io.millrace.replication.state.PartitionId;
@@ -73,7 +74,7 @@ final class CoordinatorCommands {
             return UNKNOWN;
         }
         if (!command.producer().equals(known.current())) {
-            return FENCED;
+            return fenced(known, command.producer());
         }
         if (known.state() == State.ONGOING) {
             return addTo(known, command, rows);
@@ -121,7 +122,7 @@ final class CoordinatorCommands {
         }
         boolean isCurrent = command.producer().equals(known.current());
         if (!isCurrent && !isPrevious(known, command.producer())) {
-            return FENCED;
+            return fenced(known, command.producer());
         }
         if (known.state().isPrepared()) {
             return ENDING;
@@ -185,6 +186,17 @@ final class CoordinatorCommands {
                 TransactionRows.delete(rows, id);
             }
         }
+    }
+
+    /** Names the owner if the producer ID itself is wrong, for which Kafka's protocol has another error. */
+    private static Refused fenced(Transaction known, ProducerEpoch producer) {
+        ProducerEpoch owner = known.current();
+        return producer.producerId() == owner.producerId()
+                ? FENCED
+                : new Refused(
+                        ErrorCode.PRODUCER_FENCED,
+                        "the producer is fenced: its transactional ID belongs to another producer ID",
+                        new Fault.Owner(owner.epoch(), Long.toString(owner.producerId())));
     }
 
     private static boolean isPrevious(Transaction known, ProducerEpoch producer) {
