@@ -292,7 +292,7 @@ public final class QueueWorker implements ChannelCredit.Source {
             } else {
                 creditEnded(() -> client.voided(-1));
                 if (isCancelled && !leases.isEmpty() && queue.policy().hasSingleActiveConsumer()) {
-                    leases.extend(); // This tells the leader that these messages are not about to return.
+                    leases.extend(); // This shows the leader that these messages are not about to return.
                 }
             }
         }
