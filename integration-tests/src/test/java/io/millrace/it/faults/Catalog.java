@@ -43,6 +43,7 @@ import io.millrace.it.faults.testbed.Activity;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.workload.AmqpQueue;
 import io.millrace.it.faults.workload.Compaction;
+import io.millrace.it.faults.workload.EndingQueues;
 import io.millrace.it.faults.workload.KafkaGroup;
 import io.millrace.it.faults.workload.KafkaTransactions;
 import io.millrace.it.faults.workload.KeyedQueue;
@@ -73,6 +74,7 @@ final class Catalog {
             NativeTransactions::new,
             KeyedQueue::new,
             AmqpQueue::new,
+            EndingQueues::new,
             Compaction::new);
 
     static final List<Factory> OPERATIONS =

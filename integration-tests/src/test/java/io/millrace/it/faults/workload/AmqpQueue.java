@@ -5,15 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Throwables;
 import com.google.common.collect.Sets;
-import com.rabbitmq.client.AuthenticationFailureException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.ShutdownSignalException;
-import io.millrace.it.cluster.Credentials;
-import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.faults.testbed.Activity;
 import io.millrace.it.faults.testbed.Records;
 import io.millrace.it.faults.testbed.Round;
@@ -40,7 +36,6 @@ import java.util.function.BooleanSupplier;
  */
 public final class AmqpQueue extends Activity {
     private static final int CONSUMERS = 2;
-    private static final int TIMEOUT_MILLIS = 10_000;
 
     private final String queue;
     private final AtomicLong published = new AtomicLong();
@@ -78,25 +73,12 @@ public final class AmqpQueue extends Activity {
     }
 
     private Meanwhile.Work reconnecting(Session session) {
-        ForkedCluster cluster = testbed.cluster();
-        ConnectionFactory factory = new ConnectionFactory();
-        factory.useSslProtocol(cluster.credentials().sslContext());
-        factory.setUsername(Credentials.USER);
-        factory.setPassword(cluster.credentials().token());
-        factory.setAutomaticRecoveryEnabled(false);
-        factory.setConnectionTimeout(TIMEOUT_MILLIS);
-        factory.setChannelRpcTimeout(TIMEOUT_MILLIS);
         return running -> {
             while (running.getAsBoolean()) {
-                int broker = 1 + random.nextInt(cluster.capacity());
-                factory.setHost(cluster.host(broker));
-                factory.setPort(cluster.amqpPort(broker));
-                try (Connection connection = factory.newConnection()) {
+                try (Connection connection = AmqpClients.connect(testbed.cluster(), random)) {
                     Channel channel = connection.createChannel();
                     channel.queueDeclare(queue, true, false, false, Map.of());
                     session.run(channel, running);
-                } catch (AuthenticationFailureException e) {
-                    throw new AssertionError("Broker " + broker + " has rejected a valid login", e);
                 } catch (ConnectException e) {
                     Waits.pause(200);
                 } catch (IOException | TimeoutException | ShutdownSignalException e) {
@@ -113,7 +95,7 @@ public final class AmqpQueue extends Activity {
         while (running.getAsBoolean()) {
             Flight flight = new Flight(published.getAndIncrement());
             channel.basicPublish("", queue, MessageProperties.PERSISTENT_BASIC, flight.value());
-            if (channel.waitForConfirms(TIMEOUT_MILLIS)) {
+            if (channel.waitForConfirms(AmqpClients.TIMEOUT_MILLIS)) {
                 confirmed.add(flight);
             }
             Waits.pause(100);
