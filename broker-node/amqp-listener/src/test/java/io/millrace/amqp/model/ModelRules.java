@@ -83,6 +83,11 @@ final class ModelRules {
                                 settings.maxFailures())));
     }
 
+    void delete() {
+        simulation.log(queue.name(), "is deleted");
+        set(queue.topic(), queue.entry().withState(QueueEntry.State.DELETING));
+    }
+
     private void set(Topic topic, QueueEntry entry) {
         queue = new AmqpQueue(topic.withQueues(Map.of(entry.name(), entry)), entry);
         recent.add(current());

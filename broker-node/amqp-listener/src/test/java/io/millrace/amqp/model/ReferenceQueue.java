@@ -38,6 +38,7 @@ final class ReferenceQueue {
     private final List<ModelMessage> messages = new ArrayList<>();
     private final List<QueueChange> refused = new ArrayList<>();
     private long horizon;
+    private boolean isDetached;
     private int racingLeases = MAX_RACING_LEASES;
 
     // What has happened since the last rest:
@@ -113,6 +114,11 @@ final class ReferenceQueue {
     /** Whether the leader may take a ready message for leased. */
     boolean seemsLeased(ModelMessage message) {
         return message.attempt == 0 && (message.offset < uncertainBelow || message.hasAppendLease);
+    }
+
+    /** Whether the queue is gone from its shard, with the messages that waited. */
+    boolean isDetached() {
+        return isDetached;
     }
 
     boolean isDisturbed() {
@@ -248,7 +254,16 @@ final class ReferenceQueue {
     private void apply(QueueChange change, QueueResult result) {
         refused.removeIf(change::equals);
         simulation.log(name, "commits", change);
-        if (change instanceof QueueChange.Lease lease) {
+        if (isDetached) {
+            simulation.check(
+                    result instanceof QueueResult.Unknown || change instanceof QueueChange.Detach,
+                    NO_LOSS,
+                    name,
+                    "confirms a change after its deletion");
+        } else if (result instanceof QueueResult.Detached) {
+            isDetached = true;
+            simulation.check(all(State.DEAD).isEmpty(), NO_LOSS, name, "is deleted with", all(State.DEAD));
+        } else if (change instanceof QueueChange.Lease lease) {
             lease(lease);
         } else if (change instanceof QueueChange.Settle settle) {
             Iterator<QueueResult.Outcome> outcomes =

@@ -8,6 +8,7 @@ import io.millrace.amqp.model.SimulatedLog.WriteFaults;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.queue.QueueDispatch;
+import io.millrace.replication.state.queue.QueueChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +16,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The run of one seed: rounds of overlapping actions and faults, each followed by a rest. Then the queues are emptied. */
+/** The run of one seed: rounds of overlapping actions and faults, each followed by a rest. Then the queues are emptied, or one is deleted. */
 final class Scenario {
 
     private static final int ACTIONS = 25;
@@ -129,6 +130,11 @@ final class Scenario {
             }
             rest();
             probe(simulation.oneOf(cluster.queues()));
+        }
+        if (cluster.image().formats() >= Formats.FOURTH && simulation.chance(rulePercent)) {
+            delete(cluster.queues().get(0));
+        } else {
+            empty();
         }
         finish();
     }
@@ -334,7 +340,27 @@ final class Scenario {
         probe.count();
     }
 
-    private void finish() {
+    /** Deletes a queue while messages are dying. Its rows must stay until all dead letters are passed on. */
+    private void delete(ModelQueue queue) {
+        publish(queue);
+        channels.forEach(channel -> channel.rejectOne(queue));
+        simulation.run(simulation.between(0, 5 * MILLIS));
+        cluster.queues().forEach(one -> one.reference().disturb());
+        queue.rules().delete();
+        cluster.metadataChanged();
+        for (int attempt = 0; attempt < 5 && !queue.reference().isDetached(); attempt++) {
+            queue.order(new QueueChange.Detach(true));
+            if (attempt == 0 && hazards.contains(Hazard.ELECTIONS)) {
+                cluster.changeLeader(queue);
+            }
+            simulation.runUntilQuiet();
+            queue.passOnDeadLetters();
+        }
+        simulation.check(queue.reference().isDetached(), Invariant.PROGRESS, queue, "is not deleted");
+        simulation.run(RECOVERY_NANOS);
+    }
+
+    private void empty() {
         cluster.queues().stream()
                 .filter(queue -> queue.checker().consumers().isEmpty())
                 .forEach(this::consume);
@@ -349,6 +375,9 @@ final class Scenario {
                     .forEach(one -> simulation.check(!one.isOpen(), Invariant.NO_LOSS, queue, "has lost", one));
             new QueueProbe(simulation, queue).rows();
         }
+    }
+
+    private void finish() {
         clients.forEach(ModelClient::close);
         simulation.runUntilQuiet();
         channels.forEach(ModelChannel::checkAnswered);

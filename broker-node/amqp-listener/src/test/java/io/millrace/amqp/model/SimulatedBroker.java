@@ -174,7 +174,7 @@ final class SimulatedBroker {
 
             @Override
             public boolean exists() {
-                return true;
+                return !queue.declared().entry().isDeleted();
             }
 
             @Override

@@ -93,7 +93,12 @@ abstract class SimulatedConnection implements ChannelHost {
 
     @Override
     public final void cancelled(String consumerTag) {
-        simulation.check(false, Invariant.NO_ERROR, "the broker cancels", consumerTag);
+        simulation.check(
+                cluster.queues().stream()
+                        .anyMatch(queue -> queue.declared().entry().isDeleted()),
+                Invariant.NO_ERROR,
+                "the broker cancels",
+                consumerTag);
     }
 
     // Quotas, metrics and auto-delete queues are not simulated.
