@@ -452,6 +452,7 @@ class ArchitectureTest {
         "WarmUp", // leaves CPU time to the rest of the start
         "ReassignmentTask", // limits the rate of a copy
         "StopCheck", // polls other brokers until their next heartbeats
+        "QueueDrain", // polls the leaders of other shards, which send no event
         "ClusterCanStopCommand", // polls the cluster
         "SecondTry", // backs off before a retry
         "FollowerAppender", // backs off before a retry; otherwise it is unparked by events

@@ -28,7 +28,7 @@ class DeliveryRulesTest {
     @Test
     void aDeliveryWaitsForAllEarlierWrites() throws Exception {
         assertViolated(
-                21,
+                35,
                 List.of(Invariant.ORDER, Invariant.CREDIT),
                 new Edit(CORE + "source/WritePipeline.java", "return position == 0;", "return true;"));
     }
@@ -48,7 +48,7 @@ class DeliveryRulesTest {
                 """;
         String write = "touched.forEach(Lease::written);";
         assertViolated(
-                277,
+                576,
                 List.of(Invariant.UNIQUE_ATTEMPT),
                 new Edit(CORE + "LeaseEnds.java", write, write + returnAtOnce),
                 new Edit(CORE + "QueueWriter.java", "return returns > 0;", "return false;"));
@@ -61,7 +61,7 @@ class DeliveryRulesTest {
     @Test
     void aPurgeWaitsForAllWrites() throws Exception {
         assertViolated(
-                21,
+                277,
                 List.of(Invariant.FINAL),
                 new Edit(CORE + "QueueWriter.java", "return pipeline.size() == 0;", "return true;"),
                 new Edit(CORE + "Outbox.java", "leased.purgedMicros() == purgedMicros", "true"));
@@ -71,7 +71,7 @@ class DeliveryRulesTest {
     @Test
     void aRefusedEntryDropsTheLeaseOfItsAppend() throws Exception {
         assertViolated(
-                277,
+                871,
                 List.of(Invariant.LEASE_FIRST),
                 new Edit(WRITE + "EntryDraft.java", "attached.add(request);", "arrived.add(request);"));
     }
@@ -80,7 +80,7 @@ class DeliveryRulesTest {
     @Test
     void aDeliveryFromAReplacedStreamIsReturned() throws Exception {
         assertViolated(
-                278,
+                1720,
                 List.of(Invariant.ORDER),
                 new Edit(AMQP + "WorkerSessionProxy.java", "return stream == this;", "return true;"));
     }
@@ -89,7 +89,7 @@ class DeliveryRulesTest {
     @Test
     void aLoneConsumerWaitsForUnclaimedLeases() throws Exception {
         assertViolated(
-                134,
+                145,
                 List.of(Invariant.ORDER),
                 new Edit(CORE + "Dispatcher.java", "&& awaitsUnclaimedLease()", "&& false"));
     }

@@ -26,12 +26,7 @@ public final class ShareGroup extends Activity {
     private final Map<Flight, Confirmation> confirmed = new ConcurrentHashMap<>();
 
     /** The delivery count with which the accept of a record was confirmed, and when. */
-    private record Confirmation(short delivery, long nanos) {
-        /** A new leader repeats a delivery count at once, so a fetch that began earlier may still bring that count. */
-        int highestLateDelivery(long fetchNanos) {
-            return nanos - fetchNanos > 0 ? delivery : delivery - 1;
-        }
-    }
+    private record Confirmation(short delivery, long nanos) {}
 
     public ShareGroup(Round round, long seed) {
         super("share-group", round, seed);
@@ -60,31 +55,41 @@ public final class ShareGroup extends Activity {
             consumer.subscribe(List.of(topic.name()));
             long previousPollNanos = System.nanoTime();
             while (running.getAsBoolean()) {
-                long pollNanos = System.nanoTime();
-                Map<Integer, Map<Flight, Short>> accepts = poll(consumer, previousPollNanos);
-                previousPollNanos = pollNanos;
+                long fetchNanos = previousPollNanos;
+                previousPollNanos = System.nanoTime();
+                Map<Integer, Map<Flight, Short>> accepts = poll(consumer);
                 consumer.commitSync(Duration.ofSeconds(10)).forEach((partition, error) -> {
                     if (error.isEmpty()) {
                         accepts.getOrDefault(partition.partition(), Map.of())
-                                .forEach((flight, delivery) ->
-                                        confirmed.put(flight, new Confirmation(delivery, System.nanoTime())));
+                                .forEach((flight, delivery) -> confirm(flight, delivery, fetchNanos));
                     }
                 });
             }
         }
     }
 
+    /**
+     * A new leader repeats the last delivery count. So that count can arrive after its accept, from a former leader that
+     * was cut off. If that delivery can be accepted as well, the first accept was lost.
+     */
+    private void confirm(Flight flight, short delivery, long fetchNanos) {
+        Confirmation earlier = confirmed.put(flight, new Confirmation(delivery, System.nanoTime()));
+        assertThat(earlier != null && earlier.delivery() == delivery && fetchNanos - earlier.nanos() > 0)
+                .as("%s is fetched and accepted again after its accept", flight)
+                .isFalse();
+    }
+
     /** Acknowledges the next records, and returns the accepted ones by partition. */
-    private Map<Integer, Map<Flight, Short>> poll(KafkaShareConsumer<byte[], byte[]> consumer, long fetchNanos) {
+    private Map<Integer, Map<Flight, Short>> poll(KafkaShareConsumer<byte[], byte[]> consumer) {
         Map<Integer, Map<Flight, Short>> accepts = new HashMap<>();
         for (var record : consumer.poll(KafkaClients.POLL)) {
             Flight flight = Flight.parse(record.value());
             short delivery = record.deliveryCount().orElseThrow();
-            // An earlier delivery can arrive late, after its lock has expired.
+            // An earlier delivery can arrive late, after its lock has expired or its leader has changed.
             Confirmation accept = confirmed.get(flight);
             assertThat((int) delivery)
                     .as("a delivery of %s after its accept", flight)
-                    .isLessThanOrEqualTo(accept == null ? Short.MAX_VALUE : accept.highestLateDelivery(fetchNanos));
+                    .isLessThanOrEqualTo(accept == null ? Short.MAX_VALUE : accept.delivery());
             if (random.nextInt(20) == 0) {
                 consumer.acknowledge(record, AcknowledgeType.RELEASE);
             } else {
