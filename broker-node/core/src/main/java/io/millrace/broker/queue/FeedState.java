@@ -11,6 +11,7 @@ package io.millrace.broker.queue;
  * DISPATCHING --requeue, new time to live---> REORDERING ---committed, or read--> DISPATCHING
  * DISPATCHING --pause-----------------------> PAUSED -------resume--------------> DISPATCHING
  * DISPATCHING --too many leases-------------> LEASE_LIMIT --a lease ends--------> DISPATCHING
+ * DISPATCHING --other partitions wait-------> YIELDING -----a lease duration----> DISPATCHING
  * DISPATCHING --records are assigned--------> LEASING ------read and committed--> DISPATCHING
  * DISPATCHING --transfer--> HANDING_OVER ---> SUSPENDED ----the transfer fails--> DISPATCHING
  *
@@ -32,6 +33,8 @@ enum FeedState {
     HANDING_OVER,
     /** The partition has as many leases as its share group or the broker's memory allows. */
     LEASE_LIMIT,
+    /** Other partitions wait for a feed, so this one lets its leases end. */
+    YIELDING,
     /** Earlier assignments wait for their records or for the log. */
     LEASING,
     DISPATCHING;

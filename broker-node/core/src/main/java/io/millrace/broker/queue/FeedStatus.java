@@ -18,6 +18,13 @@ record FeedStatus(
         boolean hasUnreadRows,
         boolean isFull,
         String outage) {
+    private static final String TURNS =
+            "The partitions of the queue take turns, because the broker's heap is too small for all of them.";
+
+    static QueueReason.Standing awaitingFeed(int partition) {
+        return new QueueReason.Standing(partition, QueueReason.BEGINNING, 0, 0, 0, 0, TURNS);
+    }
+
     /**
      * @param due when the next record is due; {@link Leases#NEVER}: none is known
      * @param delayed the number of delayed records in memory
@@ -51,6 +58,9 @@ record FeedStatus(
     private String limit(long now) {
         if (known.backlog().out() >= queue.maxLeases()) {
             return "The partition has reached share.partition.max.record.locks.";
+        }
+        if (feed.state() == FeedState.YIELDING) {
+            return TURNS;
         }
         boolean isShort = feed.state() == FeedState.LEASE_LIMIT
                 || (isFull && known.backlog().ready(now) == 0 && hasUnread());

@@ -408,6 +408,10 @@ final class LiveQueue {
         return feeds.isWaiting(partition);
     }
 
+    boolean isYielding(int partition) {
+        return feeds.isYielding(partition);
+    }
+
     /** Runs a request in the feed of a partition, which is started for it if necessary. */
     <T> CompletableFuture<T> request(int partition, Function<FeedRequests, CompletableFuture<T>> request) {
         openRequests++;
@@ -482,10 +486,10 @@ final class LiveQueue {
     /** Returns why nothing is delivered; null: this broker does not lead the partition. */
     QueueReason.@Nullable Standing explain(int partition) {
         PartitionFeed feed = feeds.get(partition);
-        if (feed == null) {
+        if (feed == null && !awaitsFeed(partition)) {
             return null;
         }
-        QueueReason.Standing standing = feed.explain();
+        QueueReason.Standing standing = feed == null ? FeedStatus.awaitingFeed(partition) : feed.explain();
         if (settings().paused()) {
             return standing.but(QueueReason.QUEUE_PAUSED);
         }

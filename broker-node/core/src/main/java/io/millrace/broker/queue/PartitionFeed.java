@@ -386,6 +386,9 @@ public final class PartitionFeed {
         if (ahead.leaseRoom() <= 0) {
             return FeedState.LEASE_LIMIT;
         }
+        if (queue.isYielding(place.id().number())) {
+            return FeedState.YIELDING;
+        }
         return awaitsLeases() ? FeedState.LEASING : FeedState.DISPATCHING;
     }
 
@@ -480,6 +483,10 @@ public final class PartitionFeed {
         return later.dueCount(shardTime.micros());
     }
 
+    boolean hasLeases() {
+        return backlog.out() > 0;
+    }
+
     /** Whether records are assigned, and not delivered yet. */
     boolean isLeasing() {
         return bodies.isLoading() || !outbox.isEmpty();
@@ -538,6 +545,7 @@ public final class PartitionFeed {
                 && !log.isClosed()
                 && !queue.settings().paused()
                 && ahead.leaseRoom() > 0
+                && state() != FeedState.YIELDING
                 && queue.workers().wanted(place.id().number()) > 0
                 && queue.deliverable() == queue.wanted() // waiting for memory is no fault of the queue
                 && backlog.isHeadKnown()

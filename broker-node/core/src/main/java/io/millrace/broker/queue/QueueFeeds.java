@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,6 +50,10 @@ final class QueueFeeds {
     /** The partitions that wait for a feed. */
     private final BitSet waiting = new BitSet();
 
+    /** The partitions whose feeds grant no leases until {@link #yieldEndNanos}, so that they become idle. */
+    private final BitSet yielding = new BitSet();
+
+    private long yieldEndNanos;
     private int nextWaiting;
     private boolean hasWarned;
     private List<Integer> leaders = List.of();
@@ -68,6 +73,10 @@ final class QueueFeeds {
 
     boolean isWaiting(int partition) {
         return partition >= 0 && waiting.get(partition);
+    }
+
+    boolean isYielding(int partition) {
+        return yielding.get(partition);
     }
 
     /** Whether a partition has a feed that {@link #follow} would keep. */
@@ -213,6 +222,7 @@ final class QueueFeeds {
 
     private void start(int partition) {
         waiting.clear(partition);
+        yielding.clear(partition);
         Place place = place(partition);
         LeaderTerm term = termOf(place);
         if (place != null && term != null) {
@@ -232,16 +242,36 @@ final class QueueFeeds {
     void rotate() {
         int surplus = Math.max(0, feeds.size() - memory.maxFeeds())
                 + Math.min(waiting.cardinality(), 1 + feeds.size() / ROTATION);
-        List<Integer> oldest = feeds.entrySet().stream()
-                .filter(one -> one.getKey() != 0 && one.getValue().isIdle())
-                .limit(surplus)
-                .map(Map.Entry::getKey)
-                .toList();
-        for (int partition : oldest) {
+        List<Integer> idle = oldest(PartitionFeed::isIdle, surplus);
+        for (int partition : idle) {
             Objects.requireNonNull(feeds.remove(partition)).rest();
             waiting.set(partition);
+            yielding.clear(partition);
         }
         account();
+        if (idle.size() == surplus || thread.nanos() - yieldEndNanos > 0) {
+            yielding.clear();
+        }
+        if (idle.isEmpty() && yielding.isEmpty()) {
+            beginYielding(surplus);
+        }
+    }
+
+    /** A feed with a backlog may never be idle by itself. If its leases are extended, other feeds yield next. */
+    private void beginYielding(int count) {
+        yieldEndNanos = thread.nanos() + queue.leaseNanos();
+        for (int partition : oldest(PartitionFeed::hasLeases, count)) {
+            yielding.set(partition);
+            feeds.put(partition, Objects.requireNonNull(feeds.remove(partition)));
+        }
+    }
+
+    private List<Integer> oldest(Predicate<PartitionFeed> isWanted, int limit) {
+        return feeds.entrySet().stream()
+                .filter(one -> one.getKey() != 0 && isWanted.test(one.getValue()))
+                .limit(limit)
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     private @Nullable Place place(int number) {

@@ -3,7 +3,6 @@ package io.millrace.broker.queue;
 import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
 import io.millrace.broker.queue.source.RowWatch;
-import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.state.Backlog;
 import io.millrace.broker.queue.state.FeedMemory;
 import java.util.function.IntSupplier;
@@ -72,6 +71,10 @@ final class ReadAhead {
         return room(now) < Ints.constrainToRange(backlog.ready(now), 1, SMALL_READ);
     }
 
+    private int blocked(long now) {
+        return backlog.size() - backlog.out() - backlog.ready(now);
+    }
+
     /** Whether no further records are read for now, though there may be more. */
     boolean isDone(long now) {
         return hasEnough(now) || isFull(now);
@@ -135,6 +138,6 @@ final class ReadAhead {
         int ready = backlog.ready(now);
         // A consumer that pulls has no credit until it is told that a record is ready.
         boolean isAwaited = credit > 0 || (ready == 0 && queue.hasWorkers());
-        return isAwaited ? Math.max(ahead, memory.roomForCredit(credit, ready)) : ahead;
+        return isAwaited ? Math.max(ahead, memory.roomForCredit(credit, ready, blocked(now))) : ahead;
     }
 }

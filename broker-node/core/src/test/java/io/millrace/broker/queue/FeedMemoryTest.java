@@ -13,7 +13,11 @@ import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -105,6 +109,55 @@ final class FeedMemoryTest {
     }
 
     @Test
+    void feedsThatAlwaysHaveLeasesYieldToWaitingPartitions(@TempDir Path directory) throws Exception {
+        int partitions = RESERVE + 1;
+        try (QueueRig rig = open(directory, partitions, RESERVE)) {
+            IntStream.range(0, 4 * partitions).forEach(i -> rig.append(i % partitions, "key"));
+            Hands worker = rig.worker().credit(100);
+            Map<Integer, Delivery> held = new HashMap<>();
+            while (held.size() < partitions) {
+                if (held.size() == RESERVE) {
+                    worker.settled(Kind.ACK, Objects.requireNonNull(held.get(awaitYielding(rig))), 0);
+                }
+                Delivery next = worker.next();
+                held.put(next.partition(), next);
+            }
+            assertThat(rig.explain())
+                    .anyMatch(one -> one.leased() == 0 && one.detail().contains("take turns"));
+        }
+    }
+
+    private static int awaitYielding(QueueRig rig) {
+        return await().atMost(PATIENCE)
+                .until(
+                        () -> rig.explain().stream()
+                                .filter(one -> one.leased() > 0 && one.detail().contains("take turns"))
+                                .findAny(),
+                        Optional::isPresent)
+                .orElseThrow()
+                .partition();
+    }
+
+    @Test
+    void recordsBehindABlockedKeyLeaveMemoryForLeases(@TempDir Path directory) throws Exception {
+        var limits = new FeedMemory.Limits(100, 200, 2, RESERVE);
+        try (QueueRig rig = new QueueRig(directory, 2, QueueEntry.Settings.DEFAULT, Hook.NONE, Map.of(), limits)) {
+            IntStream.range(0, 200)
+                    .mapToObj(i -> rig.appending(0, "hot"))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+            Hands worker = rig.worker().credit(4 * RESERVE);
+            worker.next();
+            await().atMost(PATIENCE).until(() -> rig.explain().get(0).detail().contains("heap"));
+
+            rig.append(1, 3 * RESERVE, 1, Compression.NONE);
+            for (int i = 0; i < 3 * RESERVE; i++) {
+                assertThat(worker.next().partition()).isOne();
+            }
+        }
+    }
+
+    @Test
     void noQueueTakesAllMemory() {
         FeedMemory memory = new FeedMemory(new FeedMemory.Limits(5_000, 10_000, 1, RESERVE));
         FeedMemory.Account greedy = memory.newAccount();
@@ -115,7 +168,7 @@ final class FeedMemoryTest {
             greedy.resize(size, size + 1L);
         }
         assertThat(other.roomAhead()).isNotPositive();
-        assertThat(other.roomForCredit(500, 0)).isEqualTo(500);
+        assertThat(other.roomForCredit(500, 0, 0)).isEqualTo(500);
         greedy.resize(size, 0);
         assertThat(other.roomAhead()).isEqualTo(before);
     }

@@ -64,10 +64,16 @@ public final class FeedMemory {
             return room(limits.aheadEntries()) / Math.max(1, ownFeeds);
         }
 
-        /** As {@link #roomAhead}, for a feed with some ready records whose workers have credit. */
-        public long roomForCredit(int credit, int ready) {
-            int share = Math.max(reserve(), credit / Math.max(1, ownFeeds));
-            return Math.min(roomForLeases(), share - ready);
+        /**
+         * As {@link #roomAhead}, for a feed whose workers have credit. The search behind blocked records takes growing
+         * steps, and leaves the last quarter of the memory to records that can be delivered.
+         *
+         * @param blocked the records that wait for their key or their time
+         */
+        public long roomForCredit(int credit, int ready, int blocked) {
+            int missing = Math.max(reserve(), credit / Math.max(1, ownFeeds)) - ready;
+            long searched = Math.min(room(limits.entries() / 4 * 3), missing > 0 ? (long) missing + blocked : missing);
+            return Math.max(searched, Math.min(roomForLeases(), missing - blocked));
         }
 
         /** Returns how many leases the queue may add. */
