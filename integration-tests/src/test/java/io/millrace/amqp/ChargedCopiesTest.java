@@ -83,6 +83,21 @@ final class ChargedCopiesTest {
     }
 
     @Test
+    void aDeletedQueueDoesNotMultiplyItsLettersInAFullNamespace() throws Exception {
+        rig.channel.queueDeclare("log", true, false, false, null);
+        rig.channel.queueBind("log", rig.dead, "");
+        rig.publish(3);
+        rig.hold("work", 3);
+        limit(Quotas.Kind.STORED_BYTES, 0);
+        rig.channel.basicNack(0, true, false);
+        rig.channel.queueDelete("work");
+        assertThat(rig.channel.messageCount("log")).isZero();
+
+        rig.channel.queueDelete("log");
+        assertThat(rig.letters(3, "rejected")).containsExactly(0, 1, 2);
+    }
+
+    @Test
     void deadLettersWaitForTheRate() throws Exception {
         rig.publish(9);
         rig.hold("work", 9);

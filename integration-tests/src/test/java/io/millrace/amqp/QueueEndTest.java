@@ -155,6 +155,25 @@ final class QueueEndTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void rejectedMessagesReachADeadLetterTopic(boolean isNative, @Shared TestBroker broker, @UniqueName String name)
+            throws Exception {
+        try (DeadLetterFixture rig = new DeadLetterFixture(broker, name)) {
+            Queues queues = rig.client.queues();
+            queues.createWithTopic(rig.dead, rig.dead, QueueSettings.DEFAULT);
+            if (isNative) {
+                queues.createWithTopic(name, name, QueueSettings.DEFAULT);
+            } else {
+                rig.channel.queueDeclare(name, true, false, false, null);
+            }
+            queues.alter(name, queues.describe(name).queue().settings().withDeadLetterTopic(rig.dead));
+            rig.publishAndReject(3);
+            rig.channel.queueDelete(name);
+            assertThat(rig.hold(rig.dead, 3)).hasSize(3);
+        }
+    }
+
     static void setPolicy(TestBroker broker, String queue, Map<String, Object> definition) {
         var unused = broker.broker
                 .core()

@@ -165,7 +165,7 @@ public final class QueueWorker implements ChannelCredit.Source {
         return leases.contains(message);
     }
 
-    /** Without a dead-letter exchange, a rejected message is dropped. */
+    /** Without a dead-letter target, a rejected message is dropped. */
     Kind rejectKind() {
         return queue().hasDeadLetters() ? Kind.REJECT : Kind.ACK;
     }

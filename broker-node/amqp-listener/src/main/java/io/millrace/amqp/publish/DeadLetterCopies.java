@@ -97,9 +97,13 @@ final class DeadLetterCopies {
         offsets.forEach(copiedTo::remove);
     }
 
-    /** A deleted queue gets no further messages, and frees its space only after its last letter. */
+    /** A deleted queue gets more room, because it frees its space only after its last letter. */
     private boolean hasRoom(AmqpQueue queue, Envelope letter) {
-        return queue.entry().isDraining() || (letter.copies() == 1 ? tenant.hasRoomToMove() : !tenant.isFull());
+        boolean isMove = letter.copies() == 1;
+        if (queue.entry().isDraining()) {
+            return isMove || tenant.hasRoomToMove();
+        }
+        return isMove ? tenant.hasRoomToMove() : !tenant.isFull();
     }
 
     /** A queue without a dead-letter exchange keeps no expired or surplus message, and gives no rank to the other dead ones. */

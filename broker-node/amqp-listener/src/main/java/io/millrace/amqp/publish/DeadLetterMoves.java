@@ -104,11 +104,18 @@ public final class DeadLetterMoves {
                 mover.beginPass();
             }
         });
-        AmqpQueue.of(draining.in(topics())).forEach(this::begin);
+        beginLed(draining);
         if (now - formerCheckNanos >= 0) {
             formerCheckNanos = now + FORMER_CHECK_NANOS;
-            AmqpQueue.of(withFormerRoute.in(topics())).forEach(this::begin);
+            beginLed(withFormerRoute);
         }
+    }
+
+    /** A broker that knows no leader must not begin, or every replica would publish the letters during an election. */
+    private void beginLed(SelectedTopics selected) {
+        AmqpQueue.of(selected.in(topics())).stream()
+                .filter(router::isKnownLeader)
+                .forEach(this::begin);
     }
 
     private TopicSet topics() {
