@@ -3,6 +3,7 @@ package io.millrace.amqp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.base.Stopwatch;
 import com.google.common.primitives.Ints;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -161,6 +163,35 @@ final class PoliciesTest {
         assertThat(run(5, "queue alter q --max-bytes 100")).contains("policy p sets max-length-bytes");
         declare("q", arguments);
         assertHolds("q", "abcdefg");
+    }
+
+    @Test
+    void anAlteredQueueKeepsItsSurplusAndCopiesRejectedMessagesToItsTopic() throws Exception {
+        run(0, "topic create failed --partitions 1");
+        run(0, "queue create copies --topic failed");
+        declare("q", Map.of());
+        publish("q", "abc");
+        assertThat(run(0, "queue alter q --no-discard --max-messages 1")).contains("2 messages would be dead-lettered");
+        await().atMost(PATIENCE).until(() -> run(0, "queue describe q"), text -> text.contains("dead 2 messages"));
+
+        run(0, "queue alter q --dead-letters failed");
+        channel.basicReject(channel.basicGet("q", false).getEnvelope().getDeliveryTag(), false);
+        assertHolds("copies", "abc");
+    }
+
+    @Test
+    void aShorterExpiryIsAnnouncedAndCountsFromTheChange() throws Exception {
+        Callable<String> names = () -> api.get("queues/" + vhost + "?columns=name&disable_stats=true");
+        declare("q", Map.of());
+        assertThat(set("'expires':600000")).contains("1 queue without consumers would be deleted");
+        declare("timer", Map.of("x-expires", 1_500));
+        await().atMost(PATIENCE).until(names, all -> !all.contains("timer"));
+
+        Stopwatch sinceChange = Stopwatch.createStarted();
+        set("'expires':1500");
+        await().atMost(PATIENCE).until(names, "[{'name':'dead'}]"::equals);
+        // A slow machine can only lengthen this time.
+        assertThat(sinceChange.elapsed()).isGreaterThan(Duration.ofMillis(1_500));
     }
 
     @Test

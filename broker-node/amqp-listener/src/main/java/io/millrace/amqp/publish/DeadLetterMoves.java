@@ -124,13 +124,10 @@ public final class DeadLetterMoves {
 
     private boolean isMovedHere(AmqpQueue queue) {
         QueueEntry entry = queue.entry();
-        boolean staysDead = queue.policy().keepsDeadMessages()
-                || (queue.policy().deadLetterExchange() == null
-                        && !entry.settings().deadLetterTopic().isEmpty());
         return (entry.isActive() || entry.isDraining())
                 && queue.topic().state() == Topic.State.LIVE
                 && queue.isDeclared()
-                && !staysDead
+                && !queue.policy().keepsDeadMessages()
                 && router.isLedHere(queue);
     }
 

@@ -66,9 +66,7 @@ public final class AmqpQueue {
 
     /** Whether messages that clients reject become dead letters. Else they are dropped. */
     public boolean hasDeadLetters() {
-        return policy.deadLetterExchange() != null
-                || policy.keepsDeadMessages()
-                || !entry.settings().deadLetterTopic().isEmpty();
+        return policy.hasDeadLetters();
     }
 
     /** Whether a client of AMQP declared the queue. */

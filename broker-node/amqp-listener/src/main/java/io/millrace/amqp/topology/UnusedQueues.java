@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Deletes the queues that are declared with {@code x-expires} and that no client uses. The leader of a queue measures
- * the time; a new leader begins again. {@link #look} is called by one thread at a time.
+ * Deletes the queues that have an expiry and that no client uses. The leader of a queue measures the time, which begins
+ * again with a new leader or another expiry. {@link #look} is called by one thread at a time.
  */
 public final class UnusedQueues {
     private final Partitions partitions;
@@ -24,10 +24,12 @@ public final class UnusedQueues {
     private final LongSupplier nanos;
 
     /** When each queue was used last, by its id. */
-    private final Map<UUID, Long> used = new ConcurrentHashMap<>();
+    private final Map<UUID, Use> used = new ConcurrentHashMap<>();
 
     private final SelectedTopics expiring = new SelectedTopics(topic -> AmqpQueue.of(List.of(topic)).stream()
             .anyMatch(queue -> queue.policy().expiresMillis() > 0));
+
+    private record Use(long nanos, long expiresMillis) {}
 
     public UnusedQueues(Partitions partitions, AmqpQueues queues, QueueRouter router, LongSupplier nanos) {
         this.partitions = partitions;
@@ -38,7 +40,7 @@ public final class UnusedQueues {
 
     /** Notes that a client uses a queue. Any thread. */
     public void used(UUID queue) {
-        used.computeIfPresent(queue, (id, before) -> nanos.getAsLong());
+        used.computeIfPresent(queue, (id, before) -> new Use(nanos.getAsLong(), before.expiresMillis()));
     }
 
     /** Deletes the queues that are due. */
@@ -53,18 +55,21 @@ public final class UnusedQueues {
 
     private void look(AmqpQueue queue) {
         UUID id = queue.entry().id();
-        long since = used.computeIfAbsent(id, any -> nanos.getAsLong());
+        long expiresMillis = queue.policy().expiresMillis();
+        Use last = used.compute(
+                id,
+                (any, known) -> known != null && known.expiresMillis() == expiresMillis
+                        ? known
+                        : new Use(nanos.getAsLong(), expiresMillis));
         var unused = router.localState(queue).thenAccept(state -> {
             if (state.reason() != QueueReason.NO_WORKERS) {
                 used(id);
-            } else if (nanos.getAsLong() - since
-                            > TimeUnit.MILLISECONDS.toNanos(queue.policy().expiresMillis())
+            } else if (nanos.getAsLong() - last.nanos() > TimeUnit.MILLISECONDS.toNanos(expiresMillis)
                     && !queues.isChanging(queue)) {
                 queues.deleteLater(
                         queue,
-                        now -> used.getOrDefault(id, since) == since
-                                && now.policy().expiresMillis()
-                                        == queue.policy().expiresMillis());
+                        now -> used.getOrDefault(id, last).equals(last)
+                                && now.policy().expiresMillis() == expiresMillis);
             }
         });
     }

@@ -99,6 +99,9 @@ public record Policies(PolicyAdmin admin, Messaging messaging) {
         long deadLettered = removals.stream().mapToLong(Removal::messages).sum() - dropped;
         boolean isExact = removals.stream().allMatch(Removal::isExact);
         int uncounted = tighter.size() - counts.size();
+        long expiring = tighter.stream()
+                .flatMap(change -> Stream.ofNullable(counts.get(change.queue())).filter(change::expiresSooner))
+                .count();
         long unprotected =
                 changes.stream().filter(RuleChange::losesDeadLetterExchange).count();
 
@@ -111,6 +114,10 @@ public record Policies(PolicyAdmin admin, Messaging messaging) {
         removals.stream().limit(NAMED_QUEUES).map(Removal::sentence).forEach(warnings::add);
         if (uncounted > 0) {
             warnings.add(RuleChange.count(uncounted, "queue") + " could not be counted, and may lose messages.");
+        }
+        if (expiring > 0) {
+            warnings.add(RuleChange.count(expiring, "queue")
+                    + " without consumers would be deleted if left unused, with all bindings and delayed messages.");
         }
         if (unprotected > 0) {
             warnings.add(RuleChange.count(unprotected, "queue")

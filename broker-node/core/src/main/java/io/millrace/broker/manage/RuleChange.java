@@ -39,10 +39,15 @@ record RuleChange(String queue, int partitions, QueuePolicy before, QueuePolicy 
         return before.deadLetterExchange() != null && after.deadLetterExchange() == null;
     }
 
+    /** Whether the change brings forward the deletion of a queue with these counts. */
+    boolean expiresSooner(QueueStatistics now) {
+        return lowersExpiry() && now.consumers() == 0;
+    }
+
     /** Returns the worst effect on a queue with these counts. */
     Removal removal(QueueStatistics now) {
         QueueLimits limits = after.settings().limits();
-        if (lowersExpiry() && now.consumers() == 0) {
+        if (expiresSooner(now)) {
             return new Removal(queue, now.ready(), false, true, "when the queue expires, unless a client uses it");
         }
         if (after.isAlwaysFull()) {

@@ -348,8 +348,20 @@ public final class QueuePolicy {
                 && "reject-publish".equals(values.text(PolicyKey.OVERFLOW));
     }
 
-    /** Whether dead messages stay in the queue, although an AMQP queue without a dead-letter exchange discards them. */
+    /** Whether a message that an AMQP client rejects becomes a dead message. Otherwise it is dropped. */
+    public boolean hasDeadLetters() {
+        return values.hasDeadLetterExchange()
+                || stored.config().hasLostDeadLetterExchange()
+                || !settings.deadLetterTopic().isEmpty();
+    }
+
+    /**
+     * Whether dead messages stay in the queue or wait for its dead-letter topic, although an AMQP queue without a
+     * dead-letter exchange discards them by default. A former exchange must still get its letters.
+     */
     public boolean keepsDeadMessages() {
-        return stored.config().hasLostDeadLetterExchange() && !values.hasDeadLetterExchange();
+        return !values.hasDeadLetterExchange()
+                && (hasDeadLetters()
+                        || (!settings.limits().discard() && stored.config().formerExchange() == null));
     }
 }
