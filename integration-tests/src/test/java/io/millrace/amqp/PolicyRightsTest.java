@@ -2,13 +2,16 @@ package io.millrace.amqp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.MillraceClient;
+import io.millrace.client.QueueSettings;
 import io.millrace.management.PolicyDefinition;
 import io.millrace.management.PolicyDefinition.Kind;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -52,6 +55,22 @@ final class PolicyRightsTest {
                 secured.allow("ann", AccessOperation.ACCESS_WRITE, AccessResourceKind.ACCESS_TOPIC, "failed");
                 assertThat(ann.policies().set(dead)).isTrue();
             }
+        }
+    }
+
+    @Test
+    void theAuditLogNamesPoliciesAndTheQueuesOfADeletedTopic(@TempDir Path directory) throws Exception {
+        Path log = directory.resolve("audit.log");
+        try (SecuredAmqp secured = new SecuredAmqp(directory, "audit.file=" + log)) {
+            MillraceClient admin = secured.admin();
+            admin.policies().set(policy(Kind.POLICY, "queues", "max-length", 9));
+            admin.queues().createWithTopic("failed", "failed", QueueSettings.DEFAULT);
+            admin.queues().createWithTopic("jobs", "jobs", QueueSettings.DEFAULT.withDeadLetterTopic("failed"));
+            admin.admin().deleteTopic("jobs");
+
+            await().untilAsserted(() -> assertThat(Files.readAllLines(log))
+                    .anySatisfy(line -> assertThat(line).contains("max-length=9", "allowed"))
+                    .anySatisfy(line -> assertThat(line).contains("DELETE", "topic/jobs", "queue jobs", "allowed")));
         }
     }
 }

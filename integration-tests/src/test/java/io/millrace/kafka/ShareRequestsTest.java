@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.io.Closer;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -151,6 +153,31 @@ class ShareRequestsTest {
                     .matches(one -> one.deliveryCount() > 1);
             assertThat(partition(slow, request(group, 1, 0, batch(0, 0, 1))).acknowledgeErrorCode())
                     .isEqualTo(Errors.INVALID_RECORD_STATE.code());
+        }
+    }
+
+    /** Kafka's client cannot be the holder here, because its background thread may fetch the record again. */
+    @Test
+    void locksEndWithTheirFeed() throws Exception {
+        try (var group = new ShareClients(broker.clientConfig(), 1);
+                var holder = new GroupConnection(broker);
+                var next = new GroupConnection(broker)) {
+            group.set("share.record.lock.duration.ms", "3600000");
+            group.send(1);
+            group.reset(0, 0);
+            assertThat(partition(holder, request(group, 0, 0)).acquiredRecords())
+                    .hasSize(1);
+            var queue = ShareRulesTest.queueOf(broker, group);
+            broker.core()
+                    .queues()
+                    .dispatch()
+                    .rewrite(
+                            broker.core().partitions().place(queue.topic(), 0),
+                            queue.queue().id(),
+                            QueueChange.Lease.NOTHING,
+                            System.nanoTime() + TimeUnit.MINUTES.toNanos(1))
+                    .get();
+            assertThat(partition(next, request(group, 0, 0)).acquiredRecords()).hasSize(1);
         }
     }
 

@@ -9,7 +9,6 @@ import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.ShareRetention;
-import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueCounts;
 import io.millrace.testing.FullStage;
 import java.time.Duration;
@@ -23,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** The rules in which the queues of share groups differ from other work queues. */
 @FullStage
 class ShareRulesTest {
-    private static QueueAdmin.Named queueOf(KafkaBroker broker, ShareClients group) {
+    static QueueAdmin.Named queueOf(KafkaBroker broker, ShareClients group) {
         return await().atMost(PATIENCE)
                 .until(
                         () -> broker.core().queues().admin().all(Caller.BROKER).stream()
@@ -52,28 +51,6 @@ class ShareRulesTest {
             producer.commitTransaction();
             group.send(1);
             assertThat(ShareClients.poll(consumer)).singleElement().matches(one -> one.offset() > 10);
-        }
-    }
-
-    @Test
-    void locksEndWithTheirFeed(@Shared TestBroker shared) throws Exception {
-        var broker = new KafkaBroker(shared);
-        try (var group = new ShareClients(broker.clientConfig(), 1)) {
-            group.set("share.record.lock.duration.ms", "3600000");
-            group.send(1);
-            assertThat(ShareClients.poll(group.consumer())).hasSize(1);
-            QueueAdmin.Named queue = queueOf(broker, group);
-            broker.core()
-                    .queues()
-                    .dispatch()
-                    .rewrite(
-                            broker.core().partitions().place(queue.topic(), 0),
-                            queue.queue().id(),
-                            QueueChange.Lease.NOTHING,
-                            System.nanoTime() + PATIENCE.toNanos())
-                    .get();
-            assertThat(ShareClients.take(group.consumer(), 1, AcknowledgeType.ACCEPT))
-                    .hasSize(1);
         }
     }
 

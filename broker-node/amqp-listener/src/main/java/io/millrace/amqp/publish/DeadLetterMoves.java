@@ -253,6 +253,8 @@ public final class DeadLetterMoves {
                     }
                     results.put(offset, sent.isDone());
                     budget -= sent.bytes();
+                } else if (row != null && queue.entry().isDraining()) {
+                    hasKept = true; // Without a pause, each look at the deleted queues would read it again.
                 }
                 handled++;
             }

@@ -117,7 +117,7 @@ class DeliveryRulesTest {
                 new Edit(CORE + "state/PriorityIndex.java", "new Bounds(256, 4_096, 16_384)", "new Bounds(1, 2, 4)"),
                 new Edit(CORE + "source/RecordReading.java", "RECORDS_BYTES = 1_280 << 10", "RECORDS_BYTES = 400"),
                 new Edit(CORE + "QueueWriter.java", "STRICT_WRITES = 16", "STRICT_WRITES = 2"),
-                new Edit(CORE + "ReadAhead.java", "queue.policy().lookAhead()", "queue.isIndexed() ? 100_000 : 2"));
+                new Edit(CORE + "LookAhead.java", "queue.policy().lookAhead()", "queue.isIndexed() ? 100_000 : 2"));
         try (Mutant mutant = Mutant.compile(edits, directory)) {
             for (long seed = 0; seed < TestSize.of(100, 500); seed++) {
                 assertThat(mutant.failure(Scenario.class, seed))

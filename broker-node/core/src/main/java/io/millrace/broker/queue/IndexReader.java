@@ -81,7 +81,7 @@ final class IndexReader {
     }
 
     /** Begins the next read, if one is needed. */
-    void readOn(ReadAhead ahead) {
+    void readOn(LookAhead ahead) {
         if (isReading || isDone()) {
             return;
         }

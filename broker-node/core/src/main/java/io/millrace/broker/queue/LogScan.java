@@ -121,7 +121,7 @@ final class LogScan {
     }
 
     /** Begins the next read. Records beyond the feed's memory are left for a later one. */
-    void readOn(ReadAhead ahead) {
+    void readOn(LookAhead ahead) {
         tail.begin();
         long from = cursor;
         QueuePolicy policy = queue.policy();
@@ -136,7 +136,7 @@ final class LogScan {
         });
     }
 
-    private void found(FoundRecords read, ReadAhead ahead) {
+    private void found(FoundRecords read, LookAhead ahead) {
         long now = queue.nanos();
         known.backlog().wake(now);
         known.backlog().index().limit(ahead.readyCapacity(now));

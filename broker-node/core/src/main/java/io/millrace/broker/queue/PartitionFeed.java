@@ -75,7 +75,7 @@ public final class PartitionFeed {
     private final FeedRequests requests;
     private final QueueLimitEnforcer limiting;
     private final RewindReader rewinding;
-    private final ReadAhead ahead;
+    private final LookAhead ahead;
     private final ExpiryUpdate expiries;
     private final CoordinatorThread.Timer nextTurn;
 
@@ -103,7 +103,7 @@ public final class PartitionFeed {
         this.log = new FeedLog(place, queue.id(), thread, loader, this::restart);
         this.shardTime = new ShardTime(thread::nanos);
         this.known = new KnownRecords(queue, shardTime);
-        this.ahead = new ReadAhead(queue, place.id().number(), known, this::otherEntries);
+        this.ahead = new LookAhead(queue, place.id().number(), known, this::otherEntries);
         this.rows = new RowWatch(place, queue.id(), log, () -> ahead.rowsAtOnce(thread.nanos()), known::rowsAndLeases);
         this.backlog = known.backlog();
         this.leases = known.leases();

@@ -356,7 +356,7 @@ public record Topics(
             Topic wanted =
                     require(deletion.id() == null || topic.id().equals(deletion.id()) ? topic : null, topic.name());
             if (!deletion.discardsDeadLetters()) {
-                drains.put(wanted.id(), beginDrains(wanted));
+                drains.put(wanted.id(), beginDrains(caller, wanted));
             }
             return wanted;
         });
@@ -378,10 +378,17 @@ public record Topics(
                         topic -> logged("Deleted", topic)));
     }
 
-    private List<QueueDrain> beginDrains(Topic topic) {
+    /** Each queue gets a line in the audit log, because it stays deleted if the deletion of its topic fails. */
+    private List<QueueDrain> beginDrains(Caller caller, Topic topic) {
         return topic.queues().values().stream()
                 .filter(queue -> QueueDrain.isNeeded(metadata.image(), topic, queue))
-                .map(queue -> new QueueDrain(metadata, partitions, commands, nanos, topic, queue).begin(true))
+                .map(queue -> {
+                    QueueDrain drain = new QueueDrain(metadata, partitions, commands, nanos, topic, queue);
+                    return drain.isStored() && queue.isActive()
+                            ? change(caller, Operation.DELETE, topic.name(), "queue " + queue.name())
+                                    .get(() -> drain.begin(true))
+                            : drain.begin(true);
+                })
                 .toList();
     }
 

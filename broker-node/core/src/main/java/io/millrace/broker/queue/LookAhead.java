@@ -11,7 +11,7 @@ import java.util.function.IntSupplier;
  * Decides how many records a feed keeps in memory, by the queue's look-ahead and the broker's {@link FeedMemory}. Used on
  * the queues' thread.
  */
-final class ReadAhead {
+final class LookAhead {
     /** Maximum number of records of one feed, including those that wait for others of their key or for their time. */
     private static final int MAX_KNOWN = 500_000;
 
@@ -33,7 +33,7 @@ final class ReadAhead {
     private boolean isClosed;
 
     /** @param otherEntries returns the number of delayed records in memory, and of rows that are being read */
-    ReadAhead(LiveQueue queue, int partition, KnownRecords known, IntSupplier otherEntries) {
+    LookAhead(LiveQueue queue, int partition, KnownRecords known, IntSupplier otherEntries) {
         this.queue = queue;
         this.partition = partition;
         this.known = known;
