@@ -254,7 +254,7 @@ public final class DeadLetterMoves {
                     results.put(offset, sent.isDone());
                     budget -= sent.bytes();
                 } else if (row != null && queue.entry().isDraining()) {
-                    hasKept = true; // Without a pause, each look at the deleted queues would read it again.
+                    hasKept = true; // The pause keeps the periodic check from reading it again at once.
                 }
                 handled++;
             }
