@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+
 /** The warnings and confirmations of an import, with a real broker. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)

@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
+
 /** The commands and options that messages and help texts recommend exist. */
 class NamedCommandsTest {
     private static final Pattern COMMAND = Pattern.compile("(?:['`]|: |\"  )millrace ([a-z][^'`\"|;,&)\\n]*)");

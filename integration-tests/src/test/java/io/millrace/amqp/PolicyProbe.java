@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+
 /** Observes a new virtual host of RabbitMQ or Millrace through AMQP and HTTP. */
 final class PolicyProbe implements AutoCloseable {
     static final Map<String, Map<String, Object>> QUEUES = ImmutableMap.of(

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+
 /** The same changes of policies have the same results on RabbitMQ 4 and on Millrace. */
 @Nightly
 @Timeout(900)

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+
 /** A RabbitMQ node with its own port mapper and cookie. All its ports are on loopback. */
 final class RabbitServer implements AutoCloseable {
     private static final Path HOME =

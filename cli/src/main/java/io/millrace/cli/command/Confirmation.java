@@ -4,6 +4,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+
 /** Prompts for the confirmation of a deletion. */
 public final class Confirmation {
     private Confirmation() {}

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+
 /** The consequences of an import that a user must not overlook. Pure. */
 final class ImportWarnings {
     private ImportWarnings() {}

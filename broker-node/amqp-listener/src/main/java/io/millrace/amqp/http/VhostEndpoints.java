@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.ToIntFunction;
+
 /**
  * Creates and deletes virtual hosts.
  *
@@ -33,7 +34,8 @@ record VhostEndpoints(Core core, ToIntFunction<Caller> groupCount, LongSupplier 
         String type = DefinitionFormat.defaultQueueType(request.json());
         boolean isNew = core.namespaces().createIfMissing(request.caller(), namespace);
         // A type that cannot be stored is ignored, because earlier releases accepted any.
-        if (DefinitionFormat.QUEUE_TYPES.contains(type) && core.namespaces().policies().isAvailable()) {
+        if (DefinitionFormat.QUEUE_TYPES.contains(type)
+                && core.namespaces().policies().isAvailable()) {
             core.namespaces().policies().setDefaultQueueType(request.caller().in(namespace), type);
         }
         return ApiResponse.declared(isNew);

@@ -9,6 +9,7 @@ import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.QueueDefinition;
+
 /** Checks the exchanges and queues of a definitions file before the broker starts. Pure. */
 public final class DeclarationChecks implements DefinitionFile.Checks {
     @Override

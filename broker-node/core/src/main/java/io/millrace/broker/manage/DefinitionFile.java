@@ -25,6 +25,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+
 /** The content of a definitions file. Faults are INVALID_REQUEST, and name the line. Immutable. */
 public final class DefinitionFile {
     private static final Set<String> SECTIONS =

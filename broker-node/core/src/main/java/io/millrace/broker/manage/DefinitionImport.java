@@ -33,6 +33,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
 /** One import of a definitions file. An item that cannot be created does not stop the others. */
 final class DefinitionImport {
     private static final Logger LOG = LoggerFactory.getLogger(DefinitionImport.class);

@@ -8,6 +8,7 @@ import io.millrace.management.DefinitionsScope;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+
 /** Where and how a definitions file is applied. Thread safe. */
 final class ImportTarget {
     enum Mode {

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+
 /**
  * The policies of one import. Those of a virtual host are stored together or not at all, because a missing policy would
  * leave its queues to one with a lower priority. If they cannot be stored, they become arguments of the file's queues in

@@ -13,6 +13,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
 /** What an import did not apply. It keeps a bounded number of items, and counts the others. Thread safe. */
 final class SkippedItems {
     private static final Logger LOG = LoggerFactory.getLogger(SkippedItems.class);

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+
 /** Creates the topics of a definitions file. It never changes a topic that exists. Thread safe. */
 record TopicDeclarations(Topics topics) {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+
 /** The items of the section {@code topics} in a definitions file. The resource of a fault is the field. Pure. */
 final class TopicFormat {
     private static final List<String> FIELDS =

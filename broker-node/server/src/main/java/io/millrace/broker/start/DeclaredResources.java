@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+
 /**
  * The step that creates the resources of {@code definitions.file}. An invalid file stops the broker before it opens
  * anything. The state of the cluster never does, so that a file which has worked cannot prevent a restart. Thread safe.
