@@ -1,21 +1,24 @@
-# Number of brokers. A new cluster starts with 1, 3 or 5; you can add more later (see docs/operate/kubernetes.md).
+# The values of the chart. docs/operate/kubernetes.md has the procedures.
+
+## Cluster
+
+# Number of brokers. Pod 0 is broker 1. Drain a broker before you lower it.
 replicas: 3
-# Number of brokers that the cluster started with. Do not change it when you add brokers.
+# Number of brokers that form a new cluster: 1, 3 or 5, and at most `replicas`. Leave it unchanged when you add brokers.
 seeds: 3
-# Set it to true once the cluster runs, and at the latest when you add brokers. Seeds that lose their volumes then wait for
-# the other brokers, instead of forming a second cluster. A new cluster does not start with it.
-joinOnly: false
 
 image:
-  # Build the image with deploy/docker/Dockerfile, and push it to a registry that your cluster can pull from.
+  # The image that deploy/docker/Dockerfile builds, in a registry that your cluster can pull from.
   repository: millrace
   # Defaults to the chart's appVersion.
   tag: ""
+  # A digest, sha256:..., takes precedence over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Heap size of each broker. A broker also uses native memory; see docs/operate/sizing.md.
-heap: 1g
+# Heap size of each broker, such as 4g. If empty, it follows the memory limit; see docs/operate/sizing.md.
+heap: ""
 resources:
   requests:
     cpu: "1"
@@ -23,55 +26,140 @@ resources:
   limits:
     memory: 2Gi
 
-# Broker settings from docs/reference/configuration.md, for example {"limits.max-calls-per-connection": "512"}
-settings: {}
-
-# Credentials for backups to S3; set object-store.url in `settings` (see docs/operate/backup.md).
-# Name of a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
-objectStoreSecret: ""
-# Name of an existing service account, for object-store.authentication web-identity or container.
-serviceAccountName: ""
-
-# Name of a Secret with a key SOURCE.properties for each source of a link (see docs/operate/mirroring.md). Its keys are
-# files in /etc/millrace/mirror, so it can also contain certificates.
-mirrorSecret: ""
-
-# Broker certificates. Without them, a new installation fails and prints the commands that create them.
-# Every pod can read all private keys in the Secret.
-tls:
-  # Name of a Secret with ca.pem, plus 1.pem and 1.key for broker 1 (pod 0), and so on.
-  # Create it with: millrace cert create --kubernetes NAME
-  secret: ""
-# Empty: a new cluster requires TLS and authentication, and an existing cluster keeps its mode.
-# "off": clients need neither TLS nor authentication.
-# To secure a running cluster, set "brokers" and then "on" (see docs/operate/kubernetes.md).
-security: ""
-
-# Kafka listener on port 9092; see docs/start/from-kafka.md.
-kafka:
-  enabled: true
-  # External address of each broker, in pod order, for Kafka clients outside Kubernetes, such as kafka-1.example.org:9093.
-  # Route each address to port 9093 of its pod with your own Service or load balancer. The broker's certificate must
-  # include the host name.
-  outside: []
-
-# AMQP listener for RabbitMQ clients on port 5672; see docs/start/from-rabbitmq.md. Every broker serves all queues.
-# The management HTTP API is on port 15672; see docs/reference/management-api.md.
-amqp:
-  enabled: true
-
 storage:
+  # To change it later, see "Grow the volumes" in the manual.
   size: 100Gi
   # Defaults to the cluster's storage class. Every acknowledgement waits for an fsync, so use fast disks, not a network
   # file system.
   className: ""
 
-# Time for a stopping broker to transfer leadership and finish its requests. Must exceed stop.grace (10 s).
-terminationGracePeriodSeconds: 90
-# Delay before the next broker restarts, which lets leadership return to the previous one.
-minReadySeconds: 15
+# Broker settings from docs/reference/configuration.md, for example {"limits.max-calls-per-connection": "512"}.
+settings: {}
 
-# ServiceMonitor for the Prometheus Operator.
+# Topics that the brokers create if they are missing: [{name: orders, partitions: 12, config: {retention.millis: 7d}}].
+# A change restarts the brokers, and alters or deletes no topic.
+topics: []
+# The other sections of a definitions file, such as vhosts, queues and policies; see docs/operate/definitions.md.
+definitions: {}
+
+# Name of a Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, for backups to S3. Also set object-store.url in
+# `settings`; see docs/operate/backup.md.
+objectStoreSecret: ""
+# Name of an existing service account, for example for object-store.authentication web-identity or container.
+serviceAccountName: ""
+# Name of a Secret with a key SOURCE.properties for each source of a link; see docs/operate/mirroring.md. Its keys are
+# files in /etc/millrace/mirror, so it can also contain certificates.
+mirrorSecret: ""
+
+## Security
+
+# Empty: a new cluster requires TLS and authentication, and an existing cluster keeps its mode.
+# "off": clients need neither TLS nor authentication.
+# "brokers" and then "on" secure a running cluster.
+security: ""
+
+# The brokers' certificates come from `secret`, `issuerRef` or `secretPrefix`. Every pod can read all their keys.
+tls:
+  # Name of one Secret with ca.pem, plus 1.pem and 1.key for broker 1, and so on.
+  # Create it with: millrace cert create --kubernetes NAME
+  secret: ""
+  # A private CA of cert-manager: {name: NAME, kind: Issuer}. The chart requests a Certificate for each broker.
+  issuerRef: {}
+  # Broker 1 uses the Secret PREFIX-1, and so on, each with tls.crt, tls.key and ca.crt. With `issuerRef`, it defaults to
+  # the name of the StatefulSet, followed by -tls.
+  secretPrefix: ""
+  # Additional host names or IP addresses in the brokers' Certificates.
+  dnsNames: []
+  # Validity of all Certificates. They are renewed before MillraceCertificateExpires would fire.
+  duration: 2160h
+  renewBefore: 840h
+  # A ConfigMap with the CAs of the brokers, such as a bundle of trust-manager. It replaces the CA in the Secrets.
+  authorities:
+    configMap: ""
+    key: ca.crt
+  # A second certificate, for example of a public CA. Clients get it if they connect to one of its names.
+  clients:
+    # Name of a Secret with tls.crt and tls.key.
+    secret: ""
+    # An issuer of cert-manager. The chart requests a Certificate for the brokers' outside hosts and for `dnsNames`.
+    issuerRef: {}
+    dnsNames: []
+
+# The first administrator. It is created only while the cluster has no users, so a later change has no effect.
+admin:
+  user: admin
+  # Name and key of a Secret with the password, which needs at least 12 characters.
+  secret: ""
+  key: password
+
+## Access
+
+# Kafka listener on port 9092; see docs/start/from-kafka.md.
+kafka:
+  enabled: true
+  # Outside address of each broker, in pod order, such as kafka-1.example.org:9093. Route each to port 9093 of its pod
+  # yourself, or use it instead of `outside.host`. The broker's certificate must include the host name.
+  outside: []
+
+# AMQP listener on port 5672, and the management HTTP API on port 15672; see docs/start/from-rabbitmq.md.
+amqp:
+  enabled: true
+
+# The Service at which clients inside Kubernetes start.
+service:
+  type: ClusterIP
+  annotations: {}
+
+# Services for clients outside Kubernetes: NAME-outside for gRPC (7070), Kafka (9093) and AMQP (5672), and POD-outside for
+# Kafka on each broker. The network policy opens these ports to every source.
+outside:
+  enabled: false
+  # LoadBalancer, NodePort, or ClusterIP behind your own proxy.
+  type: LoadBalancer
+  # The host that a broker advertises to Kafka clients, such as kafka-{id}.example.org, where {id} is the broker's ID.
+  # With NodePort, all brokers can share one host.
+  host: ""
+  # Annotations of NAME-outside.
+  annotations: {}
+  # Annotations of each POD-outside. They can contain {id}.
+  brokerAnnotations: {}
+  # CIDR ranges that the load balancers accept. If empty, they accept all.
+  sourceRanges: []
+  # Ports of the type NodePort.
+  nodePorts:
+    # The ports of NAME-outside. With 0, Kubernetes picks one.
+    grpc: 0
+    kafka: 0
+    amqp: 0
+    # The port of broker 1. Each further broker has the next one.
+    firstBroker: 30001
+
+console:
+  # The Service NAME-console, with port 7071. The Ingress enables it too.
+  service:
+    enabled: false
+    annotations: {}
+  # A session is valid at one broker, and a secured broker requires HTTPS. The chart configures both for ingress-nginx;
+  # other controllers need their own annotations.
+  ingress:
+    enabled: false
+    host: ""
+    className: ""
+    annotations: {}
+    # Name of a Secret with the certificate of `host`.
+    tlsSecret: ""
+
+# Only brokers can reach the inter-broker ports. The network plugin must enforce policies.
+networkPolicy:
+  enabled: true
+  # The only peers (NetworkPolicyPeer) that can reach the client ports and the HTTP port. If the list is empty, these are
+  # the pods of the release's namespace. To keep them beside other peers, list an empty podSelector.
+  clients: []
+  # Additional peers for the HTTP port alone, such as Prometheus and an Ingress controller.
+  scrapers: []
+
+## Monitoring with the Prometheus Operator
+
 serviceMonitor:
   enabled: false
   interval: 15s
@@ -79,15 +167,100 @@ serviceMonitor:
   # A secured cluster requires the token of a user with the MONITOR permission on the cluster: {name: SECRET, key: KEY}.
   token: {}
 
-# Only brokers can reach the inter-broker ports. Only the peers in `clients` (a list of NetworkPolicyPeer) can reach the
-# client ports. If the list is empty, all pods in the release's namespace can.
-networkPolicy:
+# The alerts of docs/operate/runbook.md, for the brokers of this release. They need the labels of the ServiceMonitor.
+prometheusRule:
+  enabled: false
+  labels: {}
+  # Names of alerts to omit.
+  disabled: []
+
+## Rollouts
+
+# The guard refuses an upgrade or rollback that would stop a second broker, or remove one that is not drained.
+guard:
   enabled: true
-  clients: []
+  # How long it waits for the brokers before it refuses. `helm test` waits equally long.
+  timeoutSeconds: 30
+  # How long a deleted pod keeps serving while another broker is not ready. It is added to the grace period.
+  stopWaitSeconds: 120
+  # These apply to the pods of the guard and of `helm test`.
+  podLabels: {}
+  podAnnotations: {}
+  resources:
+    requests:
+      cpu: 50m
+      memory: 64Mi
+    limits:
+      cpu: 200m
+      memory: 64Mi
 
-# Label of a pod whose value becomes its cluster.rack, such as topology.kubernetes.io/zone; see docs/operate/kubernetes.md.
-rackLabel: ""
+updateStrategy:
+  # With OnDelete, an upgrade restarts no pod. A pod gets the new values when you delete it.
+  type: RollingUpdate
+# Time for a stopping broker to transfer leadership and finish its requests. Must exceed stop.grace (10 s).
+terminationGracePeriodSeconds: 90
+# Delay before the next broker restarts, which lets leadership return to the previous one. Some Kubernetes versions ignore
+# it with parallel pod management.
+minReadySeconds: 15
 
+## Placement
+
+# The label whose value becomes a broker's cluster.rack. It is read from the pod, to which Kubernetes 1.35 and newer copy
+# the zone and the region of its node. If empty, brokers have no racks.
+rackLabel: topology.kubernetes.io/zone
+# Reads the label from the node instead, on any version. The chart creates a ClusterRole that can get nodes. A pod does not
+# start on a node without the label.
+rackFromNode: false
+# Whether brokers must run on different nodes: preferred or required.
+antiAffinity: preferred
+# If it has a podAntiAffinity, that replaces `antiAffinity`.
+affinity: {}
+# If empty, pods are spread over zones where possible. A constraint without a labelSelector selects the brokers.
+topologySpreadConstraints: []
 nodeSelector: {}
 tolerations: []
+priorityClassName: ""
+
+## Pods
+
+# Labels of all objects, except the volume claims.
+commonLabels: {}
+podLabels: {}
 podAnnotations: {}
+
+# The defaults meet the Pod Security Standard "restricted". On OpenShift, set the three IDs to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 7070
+  runAsGroup: 7070
+  fsGroup: 7070
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: ["ALL"]
+
+# Fields of the probes. Without a handler, they call /livez and /readyz; see docs/operate/monitoring.md.
+probes:
+  startup:
+    periodSeconds: 5
+    failureThreshold: 360
+  liveness:
+    periodSeconds: 10
+    timeoutSeconds: 5
+    failureThreshold: 6
+  readiness:
+    periodSeconds: 5
+    timeoutSeconds: 5
+
+# Additions to the broker's container. For JSON logs: extraEnv: [{name: MILLRACE_LOG_FORMAT, value: json}].
+extraEnv: []
+extraEnvFrom: []
+extraVolumeMounts: []
+# Additions to its pod.
+extraVolumes: []
+extraInitContainers: []
+extraContainers: []

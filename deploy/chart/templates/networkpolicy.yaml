@@ -1,10 +1,5 @@
-{{- if .Values.networkPolicy.enabled }}
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata:
-  name: {{ include "millrace.name" . }}
-  labels:
-    {{- include "millrace.labels" . | nindent 4 }}
+{{- include "millrace.defaults" . -}}
+{{- define "millrace.policy" -}}
 spec:
   podSelector:
     matchLabels:
@@ -16,26 +11,41 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "millrace.selector" . | nindent 14 }}
-    # Clients and metrics scrapers.
+    # Clients.
     - from:
-        {{- if .Values.networkPolicy.clients }}
-        {{- toYaml .Values.networkPolicy.clients | nindent 8 }}
-        {{- else }}
-        - podSelector: {}
-        {{- end }}
+        {{- .Values.networkPolicy.clients | default (list (dict "podSelector" dict)) | toYaml | nindent 8 }}
       ports:
-        - port: grpc
         - port: http
-        {{- if .Values.kafka.enabled }}
-        - port: kafka
+        {{- range $name, $_ := include "millrace.clientPorts" . | fromYaml }}
+        - port: {{ $name }}
         {{- end }}
-        {{- if include "millrace.hasAmqp" . }}
-        - port: amqp
-        - port: management
-        {{- end }}
-    {{- if and .Values.kafka.enabled .Values.kafka.outside }}
-    # Kafka clients outside the Kubernetes cluster.
-    - ports:
-        - port: kafka-outside
+    # The guard and `helm test`.
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "millrace.hookSelector" . | nindent 14 }}
+      ports:
+        - port: http
+        - port: grpc
+    {{- with .Values.networkPolicy.scrapers }}
+    # Scrapers.
+    - from:
+        {{- toYaml . | nindent 8 }}
+      ports:
+        - port: http
     {{- end }}
+    {{- with include "millrace.outsidePorts" . | fromYaml }}
+    # Clients outside Kubernetes.
+    - ports:
+        {{- range $name, $_ := . }}
+        - port: {{ $name }}
+        {{- end }}
+    {{- end }}
+{{- end }}
+
+{{- if .Values.networkPolicy.enabled }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+{{ include "millrace.metadata" (list . "") }}
+{{ include "millrace.policy" . }}
 {{- end }}

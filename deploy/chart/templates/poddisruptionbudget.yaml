@@ -1,10 +1,8 @@
+{{- include "millrace.defaults" . -}}
 # Node drains evict one broker at a time, so a majority stays available.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata:
-  name: {{ include "millrace.name" . }}
-  labels:
-    {{- include "millrace.labels" . | nindent 4 }}
+{{ include "millrace.metadata" (list . "") }}
 spec:
   maxUnavailable: 1
   selector:

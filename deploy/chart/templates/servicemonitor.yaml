@@ -1,14 +1,11 @@
+{{- include "millrace.defaults" . -}}
 {{- if .Values.serviceMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
-metadata:
-  name: {{ include "millrace.name" . }}
-  labels:
-    {{- include "millrace.labels" . | nindent 4 }}
-    {{- with .Values.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+{{ include "millrace.metadata" (list . "" .Values.serviceMonitor.labels) }}
 spec:
+  # The alerts and the dashboard expect the job name millrace.
+  jobLabel: app.kubernetes.io/name
   selector:
     matchLabels:
       {{- include "millrace.selector" . | nindent 6 }}
@@ -17,14 +14,12 @@ spec:
     - port: http
       path: /metrics
       interval: {{ .Values.serviceMonitor.interval }}
-      {{- with .Values.tls.secret }}
+      {{- if include "millrace.hasTls" . }}
       scheme: https
       tlsConfig:
         serverName: millrace
         ca:
-          secret:
-            name: {{ . }}
-            key: ca.pem
+          {{- include "millrace.authority" . | nindent 10 }}
       {{- end }}
       {{- with .Values.serviceMonitor.token }}
       authorization:

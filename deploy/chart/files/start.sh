@@ -1,0 +1,66 @@
+#!/usr/bin/env bash
+# Starts the broker of a pod. It adds the settings that depend on the pod or on the number of brokers, so that the pod
+# template stays the same when the cluster grows. The arguments are pairs of --set and KEY=VALUE, and take precedence.
+set -euo pipefail
+
+ordinal=${POD_NAME##*-}
+id=$((ordinal + 1))
+replicas=$(<"${0%/*}/replicas")
+settings=("cluster.broker-id=$id")
+
+# Succeeds if the image is of an earlier release, which would reject the setting.
+lacks() {
+    local example
+    example="$(dirname "$(readlink -f "$(command -v millrace)")")/conf/millrace.yaml"
+    [ -f "$example" ] && ! grep -q "^#$1:" "$example"
+}
+
+# A seed that has lost its volume must find the later brokers, or it would form a second cluster.
+contacts=""
+for ((other = SEEDS; other < replicas; other++)); do
+    contacts+="${contacts:+,}$STATEFUL_SET-$other.$BROKER_DOMAIN:7072"
+done
+[ -z "$contacts" ] || lacks cluster.contacts || settings+=("cluster.contacts=$contacts")
+
+if [ -n "${CERTIFICATES:-}" ]; then
+    # The Secret of a new broker can arrive after its pod. The startup probe limits the wait.
+    trap 'exit 0' TERM
+    until [ -s "$CERTIFICATES/$id.pem" ]; do
+        echo "Waiting for the certificate of broker $id. Check that its Secret exists and contains it." >&2
+        sleep 5
+    done
+    authorities=$CERTIFICATES/$id.ca.pem
+    [ -e "$authorities" ] || authorities=$CERTIFICATES/ca.pem
+    settings+=("tls.certificate=$CERTIFICATES/$id.pem" "tls.key=$CERTIFICATES/$id.key" "tls.authorities=$authorities")
+fi
+
+outside=""
+if [ -n "${OUTSIDE_ADDRESSES:-}" ]; then
+    read -r -a addresses <<<"$OUTSIDE_ADDRESSES"
+    outside=${addresses[ordinal]}
+elif [ -n "${OUTSIDE_HOST:-}" ]; then
+    port=9093
+    [ -z "${OUTSIDE_FIRST_PORT:-}" ] || port=$((OUTSIDE_FIRST_PORT + ordinal))
+    outside=${OUTSIDE_HOST//\{id\}/$id}:$port
+fi
+
+[ -z "${RACK_FILE:-}" ] || settings+=("cluster.rack=$(<"$RACK_FILE")")
+
+for argument in "$@"; do
+    case "$argument" in
+        --set) ;;
+        kafka.port=* | amqp.port=* | amqp.management-port=*) lacks "${argument%%=*}" || settings+=("$argument") ;;
+        *) settings+=("$argument") ;;
+    esac
+done
+
+# One outside address for all brokers cannot work, so this is the exception to the precedence of the arguments.
+if [ -n "$outside" ]; then
+    settings+=(kafka.outside-port=9093 "kafka.outside-advertised-host=${outside%:*}" "kafka.outside-advertised-port=${outside##*:}")
+fi
+
+options=()
+for setting in "${settings[@]}"; do
+    options+=(--set "$setting")
+done
+exec millrace broker "${options[@]}"
