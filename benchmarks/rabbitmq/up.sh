@@ -39,5 +39,8 @@ END
         RABBITMQ_CONFIG_FILE="$data/node$i.conf" RABBITMQ_ENABLED_PLUGINS_FILE="$data/plugins" \
         RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="-kernel inet_dist_use_interface {127,0,0,1}" \
         "$server" >"$logs/node$i.log" 2>&1 </dev/null &
+done
+# A node of RabbitMQ 4 waits for its peers before it opens its port.
+for i in 1 2 3; do
     await_port $((15680 + i)) "$logs/node$i.log"
 done
