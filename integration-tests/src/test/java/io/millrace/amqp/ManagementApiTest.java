@@ -283,7 +283,7 @@ class ManagementApiTest {
     void jsonErrorsDoNotNameTheParsersClasses() throws Exception {
         assertThat(api.expect(400, "POST definitions", "{'queues':[" + "0,".repeat(600_000) + "0]}"))
                 .contains("600000 tokens", "Split");
-        assertThat(api.expect(400, "POST definitions", "{'queues':[{}")).contains("ends inside a value");
+        assertThat(api.expect(400, "POST definitions", "{'queues':[{}")).contains("unexpected end of input");
     }
 
     @Test

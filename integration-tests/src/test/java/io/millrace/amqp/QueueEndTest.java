@@ -9,14 +9,20 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Channel;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.UniqueName;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueLimits;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.Queues;
+import io.millrace.client.Restore;
+import io.millrace.it.backup.BackupSteps;
 import io.millrace.management.PolicyDefinition;
 import io.millrace.testing.FullStage;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -249,6 +255,41 @@ final class QueueEndTest {
             assertThatThrownBy(() -> rig.client.queues().delete(left, false)).hasMessageContaining("3 dead");
             rig.client.queues().delete(left, true);
             rig.client.admin().deleteTopic(topic);
+        }
+    }
+
+    @Test
+    @FullStage
+    void pendingLettersAndPoliciesSurviveAMoveAndARestore(@TempDir Path directory) throws Exception {
+        String[] settings = {
+            "storage.shards=2",
+            "object-store.url="
+                    + Files.createDirectory(directory.resolve("store")).toUri()
+        };
+        String topic;
+        try (AmqpBroker broker = AmqpBroker.start(directory.resolve("lost"), settings);
+                DeadLetterFixture rig = new DeadLetterFixture(broker.broker(), "work")) {
+            rig.channel.queueDeclare("work", true, false, false, AT_LEAST_ONCE);
+            setPolicy(broker.broker(), "work", Map.of("dead-letter-exchange", rig.dead));
+            topic = rig.topic();
+            rig.publishAndReject(3);
+            rig.channel.queueDelete("work");
+            new Reassigner(broker.broker()).move(topic, 0);
+            BackupSteps.awaitBackups(rig.client).create();
+        }
+        try (AmqpBroker broker = AmqpBroker.start(directory.resolve("new"), settings);
+                MillraceClient client =
+                        Millrace.connect("127.0.0.1:" + broker.broker().broker.grpcPort())) {
+            BackupSteps.restore(BackupSteps.awaitBackups(client), Restore.cluster());
+            try (DeadLetterFixture rig = new DeadLetterFixture(broker.broker(), "work")) {
+                rig.bindTarget();
+                assertThat(rig.letters(3, "rejected")).containsExactlyInAnyOrder(0, 1, 2);
+                rig.awaitGone(topic);
+
+                rig.channel.queueDeclare("work", true, false, false, null);
+                assertThat(client.policies().ofQueue("work").definition())
+                        .containsEntry("dead-letter-exchange", rig.dead);
+            }
         }
     }
 }

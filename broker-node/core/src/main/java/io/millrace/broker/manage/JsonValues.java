@@ -76,7 +76,7 @@ public final class JsonValues {
                             + " tokens (names, values and brackets) and " + MAX_DEPTH
                             + " levels. Split a large definitions file, and import each part.");
         } catch (JsonEOFException e) {
-            throw invalid(e.getLocation(), "the text ends inside a value.");
+            throw invalid(e.getLocation(), "unexpected end of input.");
         } catch (JsonProcessingException e) {
             throw invalid(e.getLocation(), cause(e.getOriginalMessage()));
         } catch (IOException e) {

@@ -159,7 +159,7 @@ final class PolicyImport {
                 report(
                         item,
                         Severity.FAILED,
-                        "The policy exists with other values, which it keeps. To replace it, run 'millrace definitions import'.");
+                        "The policy already exists with different values, and was not changed. To replace it, run 'millrace definitions import'.");
             }
             if (!ignored.isEmpty()) {
                 report(

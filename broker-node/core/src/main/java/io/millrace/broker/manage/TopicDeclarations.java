@@ -67,8 +67,8 @@ record TopicDeclarations(Topics topics) {
         if (!differing.isEmpty()) {
             throw Faults.invalid(
                     known.resource(),
-                    "The topic exists with other values, which it keeps: " + String.join(", ", differing)
-                            + ". Change the file, or use 'millrace topic alter'.");
+                    "The topic already exists with different values, and was not changed: "
+                            + String.join(", ", differing) + ". Change the file, or use 'millrace topic alter'.");
         }
     }
 }

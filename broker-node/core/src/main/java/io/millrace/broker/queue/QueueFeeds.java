@@ -13,6 +13,7 @@ import io.millrace.broker.queue.worker.Worker;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.util.ArrayList;
@@ -242,6 +243,10 @@ final class QueueFeeds {
     void rotate() {
         int surplus = Math.max(0, feeds.size() - memory.maxFeeds())
                 + Math.min(waiting.cardinality(), 1 + feeds.size() / ROTATION);
+        if (surplus == 0) {
+            yielding.clear();
+            return;
+        }
         List<Integer> idle = oldest(PartitionFeed::isIdle, surplus);
         for (int partition : idle) {
             Objects.requireNonNull(feeds.remove(partition)).rest();
@@ -281,6 +286,11 @@ final class QueueFeeds {
 
     private @Nullable Place place(Topic known, int number) {
         try {
+            // Followers check thousands of queues each second, which is too often for an exception.
+            Shard replica = partitions.replica(Partitions.shardOf(known, number));
+            if (replica == null || LeaderTerm.of(replica) == null) {
+                return null;
+            }
             Place place = partitions.place(known, number);
             boolean isAbsent = place.shard().table().get(place.id()) == null;
             return isAbsent && (known.isGrowing() || !known.formerShards().isEmpty()) ? null : place;

@@ -21,9 +21,12 @@ import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.name.Namespace;
+import io.millrace.broker.queue.source.FeedLog;
 import io.millrace.broker.queue.source.RecordLoader;
+import io.millrace.broker.queue.source.RowWatch;
 import io.millrace.broker.queue.state.FeedMemory;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.broker.queue.worker.DeliveryWindow;
@@ -64,6 +67,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -93,11 +97,17 @@ final class QueueRig implements AutoCloseable {
     /** Told in the reader's thread after each read of the log, before the queue is. */
     volatile Runnable afterRead = () -> {};
 
+    /** If it is incomplete, it gets the task with the result of the next read, in place of the queues' thread. */
+    volatile CompletableFuture<Runnable> heldResult = CompletableFuture.completedFuture(() -> {});
+
     private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1) {
         @Override
         public void execute(Runnable task) {
             if (Thread.currentThread().getName().equals(READER)) {
                 afterRead.run();
+                if (heldResult.complete(task)) {
+                    return;
+                }
             }
             super.execute(task);
         }
@@ -112,6 +122,9 @@ final class QueueRig implements AutoCloseable {
 
     final LocalShards shards;
     final QueueDispatch dispatch;
+
+    /** Watches the first partition, and belongs to no feed. */
+    final RowWatch rows;
 
     QueueRig(Path directory, int partitions, QueueEntry.Settings settings) {
         this(directory, partitions, settings, Hook.NONE);
@@ -157,12 +170,16 @@ final class QueueRig implements AutoCloseable {
         ClusterImage image = image(partitions, settings, foreignConfig);
         Partitions known = new Partitions(() -> image, id -> shard, Routes.alone(1, id -> shard.leadership()));
         shards = new LocalShards(() -> List.of(shard));
-        dispatch = QueueDispatch.start(
-                known,
-                new CoordinatorThread(thread, Time.system(), this::nanos),
-                shards,
-                new RecordLoader(admission, this::read, Runnable::run),
-                memory);
+        CoordinatorThread coordinator = new CoordinatorThread(thread, Time.system(), this::nanos);
+        RecordLoader loader = new RecordLoader(admission, this::read, Runnable::run);
+        dispatch = QueueDispatch.start(known, coordinator, shards, loader, memory);
+        Place first = known.place(new PartitionId(TOPIC, 0));
+        rows = new RowWatch(
+                first, queue, new FeedLog(first, queue, coordinator, loader, why -> {}), () -> RowWatch.ALL, Set::of);
+    }
+
+    void onQueueThread(Runnable task) {
+        thread.execute(task);
     }
 
     /**

@@ -18,8 +18,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -283,6 +286,25 @@ class WaitingMessagesTest {
             first.leave();
             rig.shards.changed(); // whatever is idle is forgotten
             assertThat(rig.worker().credit(1).next().record().offset()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void anOvertakenReadOfTheRowsDoesNotUndoAPurge() throws Exception {
+        try (QueueRig rig = new QueueRig(directory, 1, PATIENT)) {
+            BlockingQueue<Long> purgedTo = new LinkedBlockingQueue<>();
+            Runnable read = () ->
+                    rig.rows.refresh(known -> purgedTo.add(rig.rows.orders().purgedTo()));
+            rig.append(0, null);
+            rig.heldResult = new CompletableFuture<>();
+            rig.onQueueThread(read);
+            Runnable beforePurge = rig.heldResult.get(1, TimeUnit.MINUTES);
+
+            rig.purging(0).get(1, TimeUnit.MINUTES);
+            rig.onQueueThread(read);
+            assertThat(purgedTo.poll(1, TimeUnit.MINUTES)).isOne();
+            rig.onQueueThread(beforePurge);
+            assertThat(purgedTo.poll(1, TimeUnit.MINUTES)).isOne();
         }
     }
 }

@@ -2,6 +2,8 @@ package io.millrace.broker.name;
 
 import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
@@ -13,6 +15,9 @@ import java.util.regex.PatternSyntaxException;
 public final class NamePattern {
     private static final int MAX_LENGTH = 1_024;
     private static final int MAX_STEPS = 200_000;
+
+    /** Has room for each element of the longest expression at each of the 255 characters of a name. */
+    private static final long DEEP_STACK_BYTES = 128 << 20;
 
     /** One element of the supported syntax. */
     private static final Pattern ELEMENT = Pattern.compile(
@@ -49,12 +54,30 @@ public final class NamePattern {
     /** Does the same with a limit that several matches share. */
     public boolean isFoundIn(String name, Budget budget) {
         try {
-            return pattern.matcher(new CountedName(name, budget))
-                    .useTransparentBounds(true)
-                    .find();
+            return find(name, budget);
         } catch (StackOverflowError e) {
             throw invalid("is nested too deeply. Simplify it");
         }
+    }
+
+    /** Does the same, with a result that does not depend on the size of the caller's stack. Replicas need that. */
+    public boolean isFoundAtAnyDepth(String name, Budget budget) {
+        long steps = budget.steps;
+        try {
+            return find(name, budget);
+        } catch (StackOverflowError e) {
+            budget.steps = steps;
+            Executor deep = task -> new Thread(null, task, "deep-match", DEEP_STACK_BYTES).start();
+            return CompletableFuture.supplyAsync(() -> find(name, budget), deep)
+                    .exceptionally(tooManySteps -> false)
+                    .join();
+        }
+    }
+
+    private boolean find(String name, Budget budget) {
+        return pattern.matcher(new CountedName(name, budget))
+                .useTransparentBounds(true)
+                .find();
     }
 
     private static FaultException invalid(String why) {

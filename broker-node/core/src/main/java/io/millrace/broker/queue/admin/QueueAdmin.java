@@ -207,7 +207,7 @@ public record QueueAdmin(
         if (known.queue().isDraining()) {
             throw Faults.invalid(
                     known.queue().resource(),
-                    "The queue is deleted, and only passes on its dead letters. To discard them, delete it with force.");
+                    "The queue is deleted, and only forwards its remaining dead letters. To discard them, delete it with force.");
         }
     }
 
@@ -365,7 +365,7 @@ public record QueueAdmin(
         discard(known, deadlineNanos);
     }
 
-    /** Whether a deletion passes on dead letters first. Force discards those of a queue that is draining already. */
+    /** Whether a deletion forwards dead letters first. Force discards those of a queue that is draining already. */
     public boolean needsDrain(Named known, DeadCount dead) {
         return known.queue().isDraining()
                 ? !dead.isForced()

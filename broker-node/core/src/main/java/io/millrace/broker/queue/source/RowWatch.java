@@ -91,8 +91,13 @@ public final class RowWatch {
     }
 
     private void readState(Consumer<Known> then) {
+        int begun = period;
         readPage(inMemory.get(), this::read, (page, known) -> {
             QueueMark mark = known.mark();
+            if (begun != period && mark != null && mark.orders().revision() != orders.revision()) {
+                readState(then); // A concurrent read has finished first, and may have seen later orders.
+                return;
+            }
             if (mark != null) {
                 orders = mark.orders();
             }

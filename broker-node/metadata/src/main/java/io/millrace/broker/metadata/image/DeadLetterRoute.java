@@ -15,7 +15,7 @@ public record DeadLetterRoute(String exchange, @Nullable String key, boolean kee
         QueuePolicy policy = QueuePolicy.of(topic, queue);
         String exchange = policy.deadLetterExchange();
         if (exchange != null) {
-            return new DeadLetterRoute(exchange, policy.deadLetterKey(), policy.keepsDeadLetters(), false);
+            return new DeadLetterRoute(exchange, policy.deadLetterKey(), policy.isAtLeastOnce(), false);
         }
         String former = topic.queueConfig().formerExchange();
         return former == null || !queue.equals(QueuePolicy.declaredQueue(topic))

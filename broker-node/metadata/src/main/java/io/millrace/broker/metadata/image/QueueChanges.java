@@ -138,8 +138,13 @@ public final class QueueChanges {
         }
         Map<String, QueueEntry> next = new HashMap<>(topic.queues());
         next.remove(known.name());
+        // A native queue on the same topic must not inherit the policies of the AMQP queue.
+        Topic kept =
+                image.formats() >= Formats.FOURTH && !known.mirrored() && known.equals(QueuePolicy.declaredQueue(topic))
+                        ? topic.withQueueConfig(topic.queueConfig().exemptFromPolicies())
+                        : topic;
         return Outcome.changed(ExchangeChanges.withoutQueue(
-                withQueues(image, topic, next), topic.namespace().qualify(known.name())));
+                withQueues(image, kept, next), topic.namespace().qualify(known.name())));
     }
 
     private static ClusterImage withQueues(ClusterImage image, Topic topic, Map<String, QueueEntry> queues) {

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class QueuePolicy {
     public static final int HIGHEST_PRIORITY = 255;
 
-    /** The lease of every AMQP queue. Connections extend it for their consumers. */
+    /** The lease of every AMQP queue, which cannot be altered. Connections extend it for their consumers. */
     private static final long LEASE_MILLIS = 15_000;
 
     /** A strict queue that stores this look-ahead is indexed, whatever its other rules. */
@@ -114,10 +114,11 @@ public final class QueuePolicy {
         return found;
     }
 
-    /** The name of a declared topic begins with that of its queue. */
+    /** The name of a declared topic is that of its queue, with a prefix and a random suffix. */
     private static Comparator<String> byLikeness(Topic topic) {
+        String stem = topic.name().substring(0, topic.name().lastIndexOf('-') + 1);
         return Comparator.<String>comparingInt(queue -> Strings.commonPrefix(
-                                topic.name(), Access.STORAGE_PREFIX + TopicName.withLegalCharacters(queue) + "-")
+                                stem, Access.STORAGE_PREFIX + TopicName.withLegalCharacters(queue) + "-")
                         .length())
                 .thenComparing(Comparator.reverseOrder());
     }
@@ -342,7 +343,7 @@ public final class QueuePolicy {
     }
 
     /** Whether dead letters stay in the queue until another queue has taken them. The conditions are RabbitMQ's. */
-    public boolean keepsDeadLetters() {
+    public boolean isAtLeastOnce() {
         return isQuorum
                 && "at-least-once".equals(values.text(PolicyKey.DEAD_LETTER_STRATEGY))
                 && "reject-publish".equals(values.text(PolicyKey.OVERFLOW));
@@ -361,7 +362,10 @@ public final class QueuePolicy {
      */
     public boolean keepsDeadMessages() {
         return !values.hasDeadLetterExchange()
-                && (hasDeadLetters()
-                        || (!settings.limits().discard() && stored.config().formerExchange() == null));
+                && (hasDeadLetters() || (!settings.limits().discard() && !hasFormerExchange()));
+    }
+
+    private boolean hasFormerExchange() {
+        return stored.isDeclared() && stored.config().formerExchange() != null;
     }
 }

@@ -52,6 +52,8 @@ public enum PolicyKey {
             "queue-master-locator",
             "queue-mode",
             "queue-version",
+            "routing-key",
+            "shards-per-node",
             "stream-filter-size-bytes",
             "stream-max-segment-size-bytes",
             "target-group-size");

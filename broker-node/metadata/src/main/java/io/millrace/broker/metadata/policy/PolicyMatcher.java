@@ -42,7 +42,9 @@ public final class PolicyMatcher {
         try {
             return policy.appliesTo(target)
                     && !budget.isSpent()
-                    && policy.pattern().isFoundIn(name, budget);
+                    && (refuses
+                            ? policy.pattern().isFoundIn(name, budget)
+                            : policy.pattern().isFoundAtAnyDepth(name, budget));
         } catch (FaultException e) {
             if (refuses) {
                 throw Faults.failed(

@@ -44,7 +44,7 @@ public record QueueConfig(Map<String, String> stored) {
     /** Marks a queue that has lost its dead-letter exchange in a restore. */
     private static final String KEEPS_DEAD = "queue.keeps-dead";
 
-    /** Marks a restored copy of a queue. This key and the following ones need formats 4. */
+    /** Marks a restored copy, or a topic whose AMQP queue is deleted. This key and the following ones need formats 4. */
     private static final String NO_POLICIES = "queue.no-policies";
 
     private static final String POLICY = "amqp.policy";
@@ -184,6 +184,13 @@ public record QueueConfig(Map<String, String> stored) {
         return withPolicy(Kind.POLICY, null).withPolicy(Kind.OPERATOR, null);
     }
 
+    /** Returns a copy that has no policies and never gets one. */
+    public QueueConfig exemptFromPolicies() {
+        Map<String, String> next = new HashMap<>(withoutPolicies().withFormerRoute(null, null).stored);
+        next.put(NO_POLICIES, "true");
+        return new QueueConfig(next);
+    }
+
     /** Returns the dead-letter exchange that a change of policies has removed, or null. */
     public @Nullable String formerExchange() {
         return stored.get(FORMER_EXCHANGE);
@@ -229,9 +236,7 @@ public record QueueConfig(Map<String, String> stored) {
                 || policyValue(Kind.POLICY, PolicyKey.DEAD_LETTER_EXCHANGE) != null) {
             kept.put(KEEPS_DEAD, "true");
         }
-        if (hasPolicies && isDeclared()) {
-            kept.put(NO_POLICIES, "true");
-        }
-        return new QueueConfig(kept);
+        QueueConfig copy = new QueueConfig(kept);
+        return hasPolicies && isDeclared() ? copy.exemptFromPolicies() : copy;
     }
 }

@@ -7,8 +7,8 @@ import io.millrace.error.Fault;
 import java.util.Arrays;
 
 /**
- * A limit of the cluster that all namespaces share. A namespace with a quota may use half of what the others leave, so
- * some always remains for them. It is checked before a change is proposed, so concurrent requests can exceed a share.
+ * A limit of the cluster that all namespaces share. A namespace with a quota may use half of the remaining capacity, so
+ * some is always left for others. It is checked before a change is proposed, so concurrent requests can exceed a share.
  *
  * @param items what is counted, in the plural
  */
@@ -37,8 +37,8 @@ public record SharedLimit(String items, long max) {
                     ErrorCode.QUOTA_EXCEEDED,
                     namespace.resource(),
                     "Namespace " + namespace + " has used its share of " + share + " " + items
-                            + ". A namespace with a quota may use half of what the others leave of the limit of " + max
-                            + ". Delete what is no longer used.",
+                            + ". A namespace with a quota may use half of the capacity that other namespaces do not use, and the cluster's limit is "
+                            + max + ". Delete what is no longer used.",
                     new Fault.LimitHit(items, share, wanted));
         }
     }

@@ -82,7 +82,7 @@ public final class QueueDrain {
         this.pauseMillis = isStored || metadata.image().isStandalone() ? 0 : FOLLOWER_PAUSE_MILLIS;
     }
 
-    /** Whether a queue may have dead letters to pass on. It has none for a dead-letter topic that was deleted. */
+    /** Whether a queue may have dead letters to forward. It has none for a dead-letter topic that was deleted. */
     public static boolean isNeeded(ClusterImage image, Topic topic, QueueEntry queue) {
         String name = queue.settings().deadLetterTopic();
         Topic target = name.isEmpty() ? null : image.topic(topic.namespace().qualify(name));
@@ -155,7 +155,7 @@ public final class QueueDrain {
                     obstacle.code(),
                     topic.resource(),
                     "The topic was not deleted, because its deleted queue " + queue.sourceName()
-                            + " is still passing on dead letters. " + obstacle.message()
+                            + " is still forwarding dead letters. " + obstacle.message()
                             + " Try again, or discard them with: millrace queue delete --force " + queue.name());
         }
     }

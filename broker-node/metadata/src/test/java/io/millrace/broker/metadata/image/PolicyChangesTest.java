@@ -234,4 +234,46 @@ final class PolicyChangesTest {
         image = changed(RestoreChanges.addTopics(image, List.of(backedUp)));
         assertThat(values("q")).containsExactly("max-length=9 OPERATOR_POLICY");
     }
+
+    /** Adds a native queue with the lease of an AMQP queue to the topic of the queue q. */
+    private void addNativeQueue(String name) {
+        QueueEntry queue = new QueueEntry(
+                new UUID(9, 9),
+                name,
+                QueueEntry.State.CREATING,
+                true,
+                entry("q").settings().withLimits(QueueLimits.NONE, 0));
+        image = changed(TopicChanges.ready(image, topic("q").id()));
+        image = changed(QueueChanges.put(image, topic("q").id(), queue));
+    }
+
+    @Test
+    void aNativeQueueNeverTakesThePlaceOfTheAmqpQueue() {
+        declare("q", Map.of());
+        put(policy(Map.of("max-length", 5)));
+        addNativeQueue("q-0");
+        assertThat(values("q")).containsExactly("max-length=5 POLICY");
+
+        image = changed(QueueChanges.remove(image, topic("q").id(), entry("q").id()));
+        put(policy(Map.of("max-length", 1)));
+        assertThat(values("q-0")).isEmpty();
+    }
+
+    @Test
+    void aNativeQueueKeepsItsDeadMessagesAfterAPolicyLosesItsExchange() {
+        declare("q", Map.of());
+        addNativeQueue("audit");
+        put(policy(Map.of("dead-letter-exchange", "x")));
+        put(policy(Map.of("max-length", 5)));
+        assertThat(rules("audit").keepsDeadMessages()).isTrue();
+    }
+
+    @Test
+    void aMatchDoesNotDependOnTheStackOfAReplica() {
+        put(policy(
+                Kind.POLICY, "deep", "^" + "(".repeat(200) + "a|b" + ")".repeat(200) + "*$", 0, Map.of("expires", 1)));
+        String name = "a".repeat(200);
+        declare(name, Map.of());
+        assertThat(values(name)).containsExactly("expires=1 POLICY");
+    }
 }
