@@ -18,11 +18,12 @@ final class TiersTest {
     }
 
     @Test
-    void testsReadOnlyTheFourDocumentedProperties() {
+    void testsReadOnlyTheDocumentedProperties() {
         assertThat(SOURCES)
                 .filteredOn(source -> source.contains(
                         "(System\\.getProperty|Boolean\\.getBoolean|Integer\\.getInteger|Long\\.getLong)\\(\\s*\""
-                                + "(?!(java|sun|surefire)\\.|millrace\\.(seed|size|minutes|rewrite)\")"))
+                                + "(?!(java|sun|surefire)\\.|millrace\\.lab(\\.(packages|docker|kubeconfig|load))?\"|"
+                                + "millrace\\.(seed|size|minutes|rewrite)\")"))
                 .as("tests that read another system property")
                 .isEmpty();
     }

@@ -9,6 +9,7 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.TlsConfig;
+import io.millrace.it.ManualPage;
 import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ForkedCluster;
@@ -29,8 +30,6 @@ import org.awaitility.Awaitility;
 /** Secured broker processes, and the command line of their administrator. Used by one thread. */
 final class OperatedCluster implements AutoCloseable {
     static final Duration LONG = Duration.ofMinutes(10);
-
-    private static final Path PAGE = Path.of("../docs/operate/scaling.md");
 
     final ForkedCluster brokers;
     private final Path directory;
@@ -134,9 +133,8 @@ final class OperatedCluster implements AutoCloseable {
     }
 
     /** Runs a block of commands of the page "Grow and shrink a cluster". The first after the heading has the number 1. */
-    void follow(String heading, int block) throws IOException {
-        String page = Files.readString(PAGE);
-        String commands = page.substring(page.indexOf("## " + heading)).split("```", -1)[2 * block - 1];
+    void follow(String heading, int block) {
+        String commands = ManualPage.of("operate/scaling.md").block(heading, block);
         for (String line : commands.strip().lines().map(String::strip).toList()) {
             run(line.substring("millrace ".length()));
         }
