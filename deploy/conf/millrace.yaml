@@ -265,7 +265,8 @@ data-directory: /var/lib/millrace
 # Port for Kafka clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured
 # standalone broker listens on port 9092 of the loopback address, and other brokers do not listen. auto also
 # disables the listener if port 9092 is in use, if listen.port is 0, or if an upgrade from formats 2 is not
-# finalized yet. In a cluster, set this port on all brokers or on none.
+# finalized yet. if-free is like 9092, but disables the listener if that port is in use. In a cluster, set
+# this port on all brokers or on none.
 #kafka.port: auto
 
 # Address that the Kafka port listens on. If empty, listen.host is used. Ignored if kafka.port is auto.
@@ -314,7 +315,8 @@ data-directory: /var/lib/millrace
 
 # Port for RabbitMQ (AMQP 0-9-1) clients. 0 picks a free port, and -1 disables the listener. With auto, an
 # unsecured broker listens on port 5672 of the loopback address, unless that port is in use or listen.port is
-# 0. A secured broker needs an explicit port.
+# 0. A secured broker needs an explicit port. if-free is like 5672, but disables the listener if that port is
+# in use.
 #amqp.port: auto
 
 # Port of the RabbitMQ management HTTP API, on the same address as the AMQP port. 0 picks a free port, and -1

@@ -31,8 +31,6 @@ x-broker: &broker
     test: ["CMD", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/7071 && printf 'GET /readyz HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q '^HTTP/1.. 200' <&3"]
   # Time for a stopping broker to transfer leadership and finish its requests.
   stop_grace_period: 90s
-  ulimits:
-    nofile: 1048576
 
 x-settings: &settings
   MILLRACE_HEAP: 512m

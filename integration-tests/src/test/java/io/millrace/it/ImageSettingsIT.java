@@ -35,7 +35,9 @@ final class ImageSettingsIT {
         VARIABLE.matcher(Files.readString(Path.of("../deploy/docker/Dockerfile")))
                 .results()
                 .forEach(found -> image.put(found.group(1), found.group(2).replace("0.0.0.0", ADDRESS)));
-        assertThat(image).containsEntry("MILLRACE_KAFKA_PORT", "9092").containsEntry("MILLRACE_AMQP_PORT", "5672");
+        assertThat(image)
+                .containsEntry("MILLRACE_KAFKA_PORT", "if-free")
+                .containsEntry("MILLRACE_AMQP_PORT", "if-free");
         return ForkedBroker.in(directory)
                 .environment(image)
                 .with("--security", security, "--kafka-port", "0", "--amqp-port", "0")

@@ -74,7 +74,7 @@ final class AmqpPorts implements AutoCloseable {
             Setting<Integer> setting,
             ProtocolPort wanted,
             BiFunction<String, Integer, Integer> bind) {
-        if (!wanted.isWanted(config.tls().security()) || (context.isEmbedded() && !wanted.isRequired())) {
+        if (!wanted.isWanted(config.tls().security()) || (context.isEmbedded() && !wanted.isEnabled())) {
             return;
         }
         String host =

@@ -34,6 +34,7 @@ public final class ConfigLoader {
     /** Variables with our prefix that are not settings: they belong to the launcher. */
     private static final List<String> FOREIGN_VARIABLES = List.of(
             "MILLRACE_HOME",
+            "MILLRACE_JAVA_HOME",
             "MILLRACE_JAVA_OPTS",
             "MILLRACE_HEAP",
             "MILLRACE_JVM_PROFILE",
@@ -263,8 +264,9 @@ public final class ConfigLoader {
         String advertisedHost = value(Settings.KAFKA_ADVERTISED_HOST);
         int outsidePort = value(Settings.KAFKA_OUTSIDE_PORT);
         return new BrokerConfig.Kafka(
-                port,
-                advertisedHost.isEmpty() && !port.isRequired() ? port.host() : advertisedHost,
+                // The outside port needs the listener.
+                port.isEnabled() && outsidePort >= 0 ? ProtocolPort.of(port.host(), port.number()) : port,
+                advertisedHost.isEmpty() && !port.isEnabled() ? port.host() : advertisedHost,
                 value(Settings.KAFKA_ADVERTISED_PORT),
                 value(Settings.KAFKA_CREATE_TOPICS),
                 value(Settings.KAFKA_IDLE_TIME),
@@ -274,13 +276,17 @@ public final class ConfigLoader {
                 new BrokerConfig.KafkaGroups(
                         value(Settings.KAFKA_GROUP_MAX_MEMBERS), value(Settings.KAFKA_GROUP_INITIAL_DELAY)),
                 new BrokerConfig.KafkaOutside(
-                        port.isRequired() ? outsidePort : -1,
+                        port.isEnabled() ? outsidePort : -1,
                         value(Settings.KAFKA_OUTSIDE_ADVERTISED_HOST),
                         value(Settings.KAFKA_OUTSIDE_ADVERTISED_PORT)));
     }
 
     /** @param hasUsual whether {@code auto} can mean the usual port for this broker */
     private ProtocolPort protocolPort(Setting<Integer> port, Setting<String> host, int usual, boolean hasUsual) {
+        Value given = values.get(port.key());
+        if (given != null && given.text().strip().equals("if-free")) {
+            return new ProtocolPort(value(host), usual, ProtocolPort.Mode.IF_FREE);
+        }
         int number = valueOr(port, AUTOMATIC);
         if (number != AUTOMATIC) {
             return ProtocolPort.of(value(host), number);
@@ -303,7 +309,9 @@ public final class ConfigLoader {
                 port.number() > 0);
         return new BrokerConfig.Amqp(
                 port,
-                management.isRequired() ? management : new ProtocolPort(port.host(), management.number(), false),
+                management.isEnabled()
+                        ? management
+                        : new ProtocolPort(port.host(), management.number(), ProtocolPort.Mode.AUTO),
                 value(Settings.AMQP_PRODUCT),
                 value(Settings.AMQP_HEARTBEAT),
                 value(Settings.AMQP_ACK_WINDOW),

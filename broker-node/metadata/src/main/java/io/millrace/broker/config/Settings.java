@@ -314,7 +314,7 @@ public final class Settings {
             -1,
             65_535,
             AUTO,
-            "Port for Kafka clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured standalone broker listens on port 9092 of the loopback address, and other brokers do not listen. auto also disables the listener if port 9092 is in use, if listen.port is 0, or if an upgrade from formats 2 is not finalized yet. In a cluster, set this port on all brokers or on none.");
+            "Port for Kafka clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured standalone broker listens on port 9092 of the loopback address, and other brokers do not listen. auto also disables the listener if port 9092 is in use, if listen.port is 0, or if an upgrade from formats 2 is not finalized yet. if-free is like 9092, but disables the listener if that port is in use. In a cluster, set this port on all brokers or on none.");
     public static final Setting<String> KAFKA_HOST = Setting.text(
             "kafka.host",
             "",
@@ -463,7 +463,7 @@ public final class Settings {
             -1,
             65_535,
             AUTO,
-            "Port for RabbitMQ (AMQP 0-9-1) clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured broker listens on port 5672 of the loopback address, unless that port is in use or listen.port is 0. A secured broker needs an explicit port.");
+            "Port for RabbitMQ (AMQP 0-9-1) clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured broker listens on port 5672 of the loopback address, unless that port is in use or listen.port is 0. A secured broker needs an explicit port. if-free is like 5672, but disables the listener if that port is in use.");
     public static final Setting<Integer> AMQP_MANAGEMENT_PORT = Setting.number(
             "amqp.management-port",
             -1,

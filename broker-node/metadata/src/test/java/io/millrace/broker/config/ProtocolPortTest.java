@@ -26,7 +26,7 @@ class ProtocolPortTest {
     @CsvSource({"kafka,9092", "amqp,5672"})
     void takesTheUsualPortOnLoopbackOnly(String protocol, int usual) {
         ProtocolPort port = port(protocol, "listen.host=0.0.0.0", protocol + ".host=0.0.0.0");
-        assertThat(port).isEqualTo(new ProtocolPort("127.0.0.1", usual, false));
+        assertThat(port).isEqualTo(new ProtocolPort("127.0.0.1", usual, ProtocolPort.Mode.AUTO));
         assertThat(port.isWanted(Security.OFF)).isTrue();
         assertThat(port.isWanted(Security.ON)).isFalse();
     }
@@ -42,7 +42,7 @@ class ProtocolPortTest {
     @ValueSource(strings = {"kafka", "amqp"})
     void requiresAPortThatIsSet(String protocol) {
         ProtocolPort port = port(protocol, protocol + ".port=7000", protocol + ".host=0.0.0.0");
-        assertThat(port).isEqualTo(new ProtocolPort("0.0.0.0", 7000, true));
+        assertThat(port).isEqualTo(new ProtocolPort("0.0.0.0", 7000, ProtocolPort.Mode.REQUIRED));
         assertThat(port.isWanted(Security.ON)).isTrue();
     }
 
@@ -54,10 +54,28 @@ class ProtocolPortTest {
                 .isFalse();
     }
 
+    @ParameterizedTest
+    @CsvSource({"kafka,9092", "amqp,5672"})
+    void ifFreeEnablesThePortOfASecuredMemberWithoutRequiringIt(String protocol, int usual) {
+        ProtocolPort port =
+                port(protocol, protocol + ".port=if-free", protocol + ".host=0.0.0.0", "cluster.seeds=127.0.0.1:7072");
+        assertThat(port).isEqualTo(new ProtocolPort("0.0.0.0", usual, ProtocolPort.Mode.IF_FREE));
+        assertThat(port.isWanted(Security.ON)).isTrue();
+        assertThat(port.isRequired()).isFalse();
+    }
+
+    @Test
+    void anOutsidePortRequiresTheKafkaListener() {
+        BrokerConfig.Kafka kafka =
+                config("kafka.port=if-free", "kafka.outside-port=9093").kafka();
+        assertThat(kafka.port().isRequired()).isTrue();
+        assertThat(kafka.outside().isOn()).isTrue();
+    }
+
     @Test
     void theManagementPortIsOptionalUnlessItIsSet() {
         assertThat(config("amqp.port=5673", "amqp.host=0.0.0.0").amqp().managementPort())
-                .isEqualTo(new ProtocolPort("0.0.0.0", 15_672, false));
+                .isEqualTo(new ProtocolPort("0.0.0.0", 15_672, ProtocolPort.Mode.AUTO));
         assertThat(config("listen.port=0", "amqp.port=5673")
                         .amqp()
                         .managementPort()

@@ -226,8 +226,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
         ProtocolPort port = config.kafka().port();
         // An upgrade alone must not take the default port from a Kafka on the same machine.
         boolean mayTakeDefault = !isEmbedded && host.view().image().formats() >= Formats.THIRD;
-        return port.isRequired()
-                || (mayTakeDefault && port.isWanted(config.tls().security()));
+        return port.isEnabled() || (mayTakeDefault && port.isWanted(config.tls().security()));
     }
 
     private static void sample(Host host, Core core, OwnReplicas own, History history) {
