@@ -8,6 +8,7 @@ import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.process.Environment;
+import io.millrace.broker.process.Systemd;
 import io.millrace.broker.start.BackgroundWork;
 import io.millrace.broker.start.BalanceParts;
 import io.millrace.broker.start.ClusterRole;
@@ -43,6 +44,7 @@ public final class Broker implements RunningBroker {
 
     private final Host host;
     private final ClusterRole role;
+    private final ClusterRole.Active active;
     private final CoreParts core;
     private final TieredStorage tieredStorage;
     private final Listeners listeners;
@@ -54,11 +56,14 @@ public final class Broker implements RunningBroker {
     private Broker(BrokerConfig config, Environment environment, StartedParts parts, boolean isEmbedded) {
         DeclaredResources declared = DeclaredResources.read(config);
         host = Host.open(config, environment, parts);
+        if (!isEmbedded && Systemd.isListening()) {
+            host.reportStart(Systemd::send);
+        }
         StoreAccess store = StoreAccess.open(host);
         role = ClusterRole.open(host, store == null ? BlockSource.NONE : store.buffer());
         StorageMaintenance.start(host, role);
         core = CoreParts.build(host, role);
-        ClusterRole.Active active = role.activate(core);
+        active = role.activate(core);
         core.core().localShards().changed(); // the activation has found the leaders at other brokers
         StorageMaintenance.startVerification(host, role, core, active.health());
         BalanceParts balance = BalanceParts.start(host, role, core, active.health());
@@ -118,6 +123,11 @@ public final class Broker implements RunningBroker {
             parts.close();
             throw e;
         }
+    }
+
+    @Override
+    public void announced() {
+        host.startReport().started(active::unreadyReasons);
     }
 
     private void stopRefused(Fault fault) {

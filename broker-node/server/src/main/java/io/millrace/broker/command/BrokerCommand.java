@@ -149,6 +149,7 @@ public final class BrokerCommand implements Callable<Integer> {
             RunningBroker broker = starter.apply(config);
             Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(broker), "broker-stop"));
             announce(broker, config);
+            broker.announced();
             broker.awaitClosed();
             Fault refusal = broker.refusal();
             if (refusal != null) {

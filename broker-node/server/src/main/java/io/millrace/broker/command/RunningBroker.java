@@ -32,6 +32,9 @@ public interface RunningBroker extends AutoCloseable {
     @Nullable
     Fault refusal();
 
+    /** Records that the ready line and the ready file are written. */
+    void announced();
+
     /** Waits until the broker has stopped. */
     void awaitClosed();
 

@@ -1,5 +1,6 @@
 package io.millrace.broker.member;
 
+import io.millrace.broker.cluster.Address;
 import io.millrace.broker.cluster.Caller;
 import io.millrace.broker.cluster.CertificateAdvice;
 import io.millrace.broker.cluster.Formation;
@@ -113,6 +114,7 @@ public final class Membership implements AutoCloseable {
      *
      * @param view of the metadata, still empty
      * @param executor runs calls of other brokers, which may block
+     * @param onWait called whenever this broker waits for the seeds
      * @throws FaultException WRONG_CLUSTER, BROKER_ID_IN_USE, STALE_BROKER, PORT_IN_USE, INVALID_CONFIG; CANCELLED
      * where the thread is interrupted
      */
@@ -122,7 +124,8 @@ public final class Membership implements AutoCloseable {
             MetadataView view,
             BrokerTls certificate,
             LongSupplier nanos,
-            Executor executor) {
+            Executor executor,
+            Runnable onWait) {
         PeerTls tls = certificate.peers();
         Member me = member(config, directory, certificate);
         // The other seeds must not form a cluster with this broker before it has listened for callers.
@@ -134,7 +137,7 @@ public final class Membership implements AutoCloseable {
         NettyPeerStreams streams = null;
         try {
             Formation formation = directory.formation();
-            Seeds seeds = new Seeds(peers, executor, nanos);
+            Seeds seeds = new Seeds(peers, executor, nanos, onWait);
             SecurityChoice security = new SecurityChoice(config, directory);
             if (formation == null) {
                 formation = join(config, directory, server, seeds, certificate);
@@ -488,6 +491,14 @@ public final class Membership implements AutoCloseable {
 
     NettyPeerStreams streams() {
         return streams;
+    }
+
+    /** Returns the addresses of the other members that this broker has no stream to. */
+    public List<Address> unconnected() {
+        return book.all().values().stream()
+                .filter(peer -> peer.broker() != self().broker() && !isConnected(peer.broker()))
+                .map(Peer::address)
+                .toList();
     }
 
     public boolean isConnected(int broker) {

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * Asks the seeds, in rounds, which cluster this broker belongs to, or how secured it is. If the seeds know no cluster, it
  * also queries the brokers that have called this one. Used once, by one thread.
  */
-record Seeds(PeerClient peers, Executor executor, LongSupplier nanos) {
+record Seeds(PeerClient peers, Executor executor, LongSupplier nanos, Runnable onWait) {
     private static final Logger LOG = LoggerFactory.getLogger(Seeds.class);
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long PAUSE_MILLIS = 200;
@@ -76,6 +76,7 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos) {
                     saidNanos = now;
                 }
             }
+            onWait.run();
             pause();
         }
     }
@@ -115,6 +116,7 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos) {
                         seeds.size());
                 sayNanos = nanos.getAsLong() + SAY_AGAIN_NANOS;
             }
+            onWait.run();
             pause();
         }
     }

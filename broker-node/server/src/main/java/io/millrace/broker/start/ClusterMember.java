@@ -72,7 +72,16 @@ final class ClusterMember implements ClusterRole {
         DataDirectory directory = host.directory();
         ExecutorService calls = parts.pool("peer-calls", PEER_THREADS);
         Membership membership = parts.add(
-                "membership", Membership.begin(config, directory, host.view(), host.tls(), host.nanos(), calls));
+                "membership",
+                Membership.begin(
+                        config,
+                        directory,
+                        host.view(),
+                        host.tls(),
+                        host.nanos(),
+                        calls,
+                        () -> host.startReport().waitsFor(config.peers()::seeds)));
+        host.startReport().waitsFor(List::of);
         Fencing fencing = new Fencing(membership, directory.recovery());
         fencing.check();
         host.changes().onLeadership(membership::leadershipChanged);
@@ -243,11 +252,22 @@ final class ClusterMember implements ClusterRole {
             checks.every("read-leases", ReadLeases.RENEWAL, leases::renew);
         }
         BrokerMetrics.members(host.metrics(), membership, own.shards(), host.changes(), host.view()::image);
-        return new Running(member, fencing, core.metadata(), forwarding, parts);
+        return new Running(
+                member,
+                fencing,
+                core.metadata(),
+                forwarding,
+                parts,
+                () -> host.startReport().waitsFor(membership::unconnected));
     }
 
     private record Running(
-            ActiveMember member, Fencing fencing, MetadataShard metadata, Forwarding forwarding, StartedParts parts)
+            ActiveMember member,
+            Fencing fencing,
+            MetadataShard metadata,
+            Forwarding forwarding,
+            StartedParts parts,
+            Runnable onWait)
             implements Active {
         @Override
         public ClusterHealth health() {
@@ -267,6 +287,7 @@ final class ClusterMember implements ClusterRole {
         @Override
         public void register(BrokerEntry entry, Runnable beforeJoin, Consumer<Fault> onRefusal) {
             fencing.whenRefused(onRefusal);
+            onWait.run();
             member.register(metadata, entry, beforeJoin, REGISTRATION_TIMEOUT, onRefusal);
         }
 

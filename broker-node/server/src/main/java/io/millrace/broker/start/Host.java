@@ -37,6 +37,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -60,6 +61,7 @@ public record Host(
         ClientSockets sockets,
         Opening opening,
         Readiness readiness,
+        StartReport startReport,
         OpsServer ops,
         Changes changes,
         MetadataView view,
@@ -109,6 +111,8 @@ public record Host(
                 new ClientSockets(config.cluster().brokerId(), refusals, environment.time(), environment.nanos()),
                 opening,
                 readiness,
+                new StartReport(
+                        () -> readiness.state().reasons(), StartReport::acceptsConnections, environment.nanos()),
                 ops,
                 changes,
                 new MetadataView(changes::metadataAdvanced),
@@ -118,6 +122,16 @@ public record Host(
                                 config.defaults().retentionTime(),
                                 config.defaults().retentionBytes()),
                         config.defaults().offloads()));
+    }
+
+    /** Reports the progress of the start to a service manager, until the broker is ready. */
+    public void reportStart(Consumer<List<String>> manager) {
+        PeriodicTasks tasks = newTasks("start report");
+        tasks.every("start-report", Duration.ofMillis(250), () -> {
+            if (startReport.report(manager)) {
+                tasks.stop();
+            }
+        });
     }
 
     private static DataDirectory openDirectory(BrokerConfig config, Environment environment) {
