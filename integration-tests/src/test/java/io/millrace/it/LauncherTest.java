@@ -47,6 +47,8 @@ class LauncherTest {
             esac
             """);
         script("bin/getconf", "echo \"${MACHINE_CPUS:-64}\"\n");
+        // The launcher reads the kernel's files from the test's directory, so the limits of the build do not apply.
+        script("bin/cat", "exec /bin/cat \"${@/#\\//kernel/}\"\n");
         Files.createDirectory(home.resolve("lib"));
         // Says that this Java cannot prepare faster starts.
         Files.createFile(home.resolve("lib/broker.jsa"));
@@ -195,6 +197,100 @@ class LauncherTest {
                 home.resolve(source), FileTime.from(Instant.now().plusSeconds(60)));
 
         assertThat(launch(Map.of(), "topic")).anyMatch(line -> line.contains("building (" + source + " is newer"));
+    }
+
+    private void limitMemory(String cgroup, String file, String bytes) throws Exception {
+        assertThat(shell("""
+            mkdir -p kernel/proc/self && cd kernel && file=sys/fs/cgroup/%s && mkdir -p "$(dirname $file)" && echo %s >$file
+            printf 'MemTotal:  134217728 kB\\nMemFree:  1024 kB\\n' >proc/meminfo
+            printf '3:cpu:/\\n%s\\n' >proc/self/cgroup
+            """.formatted(file, bytes, cgroup))).isEmpty();
+    }
+
+    private void limitMemory(long mebibytes) throws Exception {
+        limitMemory("0::/", "memory.max", Long.toString(mebibytes << 20));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0::/, memory.max, 1073741824, 512m",
+        "0::/system.slice/millrace.service, system.slice/millrace.service/memory.max, 1073741824, 512m",
+        "4:memory:/docker/abc, memory/memory.limit_in_bytes, 1073741824, 512m",
+        "4:memory:/docker/abc, memory/docker/abc/memory.limit_in_bytes, 1073741824, 512m",
+        "0::/, memory.max, max, 1g",
+        "0::/, memory.max, 999999999999, 1g",
+        "4:memory:/, memory/memory.limit_in_bytes, 9223372036854771712, 1g"
+    })
+    void findsTheMemoryLimit(String cgroup, String file, String bytes, String heap) throws Exception {
+        limitMemory(cgroup, file, bytes);
+        assertThat(launch(Map.of(), "broker")).contains("-Xms" + heap, "-Xmx" + heap);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"200,128", "512,256", "1536,1024", "2048,1024", "8192,4096", "65536,16384"})
+    void derivesTheHeapFromTheLimit(long limit, long heap) throws Exception {
+        limitMemory(limit);
+        assertThat(launch(Map.of("MILLRACE_HEAP", ""), "broker")).contains("-Xmx" + heap + "m");
+    }
+
+    @Test
+    void keepsAHeapThatIsSet() throws Exception {
+        limitMemory(1024);
+        assertThat(launch(Map.of("MILLRACE_HEAP", "1g"), "broker")).contains("-Xmx1g");
+        limitMemory(8192);
+        assertThat(launch(Map.of("MILLRACE_JAVA_OPTS", "-Xmx2g"), "broker")).containsSubsequence("-Xms1g", "-Xmx2g");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2048, MILLRACE_HEAP=4g, heap of 4g (MILLRACE_HEAP) exceeds",
+        "2048, MILLRACE_JAVA_OPTS=-Xmx3G, heap of 3G (-Xmx) exceeds",
+        "128, MILLRACE_HEAP=, too little for a broker"
+    })
+    void refusesAHeapThatCannotFit(long limit, String variable, String cause) throws Exception {
+        limitMemory(limit);
+        assertThat(String.join("\n", shell(variable + " ./millrace broker; echo $?")))
+                .contains(cause, limit + " MiB")
+                .endsWith("\n2");
+        assertThat(shell(variable + " ./millrace topic list")).contains("io.millrace.cli.Main");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"broker", "inspect", "produce"})
+    void usesTheNativeLibrariesOfARelease(String command) throws Exception {
+        script("lib/jni/libzstd-jni-1.so", "");
+        Path jni = home.toRealPath().resolve("lib/jni");
+        Files.createDirectory(home.resolve("lib/native"));
+        assertThat(launch(Map.of(), command))
+                .contains("-Dorg.xerial.snappy.lib.path=" + jni, "-DZstdNativePath=" + jni + "/libzstd-jni-1.so")
+                .filteredOn(option -> option.startsWith("-Djava.library.path"))
+                .containsExactly("-Djava.library.path=" + jni);
+    }
+
+    @Test
+    void replacesTheBundledJavaOnlyOnRequest() throws Exception {
+        script("other/bin/java", "echo other\n");
+        script("other/release", "JAVA_VERSION=\"21.0.1\"\n");
+        assertThat(launch(Map.of("JAVA_HOME", "other"), "topic")).contains("io.millrace.cli.Main");
+        assertThat(launch(Map.of("MILLRACE_JAVA_HOME", "other"), "topic")).containsExactly("other");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 143, 143", "1, 143, 0", "1, 70, 70"})
+    void waitsForAGracefulStopAndReportsItAsRequested(String variable, int ofJava, int expected) throws Exception {
+        script("runtime/bin/java", """
+            trap 'echo "stopped after $line"; exit %s' TERM
+            read -r line && touch running
+            while [ -f running ]; do sleep 0.05; done
+            """.formatted(ofJava));
+        Process launcher =
+                start(Map.of("EXIT_ZERO_ON_SIGTERM", variable), "bash", "-c", "exec ./millrace topic <<<input");
+        SOON.until(() -> Files.exists(home.resolve("running")));
+
+        launcher.toHandle().destroy();
+
+        assertThat(output(launcher)).containsExactly("stopped after input");
+        assertThat(launcher.exitValue()).isEqualTo(expected);
     }
 
     /** The temporary broker writes half of its archive, and becomes ready when the test creates the file "proceed". */
@@ -396,7 +492,8 @@ class LauncherTest {
         @Test
         void isNotRetriedIfJavaCannotCreateIt() throws Exception {
             script("bin/temporary-broker", "echo $$ >>started; exit 1\n");
-            launch(Map.of(), "prepare");
+            assertThat(launch(Map.of(), "prepare"))
+                    .anyMatch(line -> line.contains("failed to create the startup cache"));
 
             assertThat(startsWithTheCache()).isFalse();
             finishCreation();
