@@ -17,7 +17,7 @@ trap 'rm -rf "$scratch"' EXIT
 
 rm -f "$built"/*.jar
 (cd "$home" && ./mvnw -B -q -Pmaven-repository -pl deploy/maven,spring-boot-starter -am package dependency:build-classpath \
-    -Dmdep.outputFile=target/classpath.txt -Dmaven.test.skip=true </dev/null)
+    -Dmdep.outputFile=target/classpath.txt -Dmaven.test.skip=true </dev/null >&2)
 version="$(sed -n 's:.*<version>\(.*\)</version>.*:\1:p' "$built/poms/millrace-bom.pom" | head -n 1)"
 date="$(sed -n 's:.*<project.build.outputTimestamp>\(.*\)</.*:\1:p' "$home/pom.xml")"
 

@@ -5,17 +5,22 @@
 #                                          an example configuration, the Java client as jars (client),
 #                                          and a Maven repository (maven)
 #   millrace_VERSION_amd64.deb             the same for Debian and its derivatives, with a systemd unit
-#   SHA256SUMS                             checksums of both: sha256sum -c SHA256SUMS
+#   millrace-VERSION.tgz                   the Helm chart
+#   SHA256SUMS                             their checksums: sha256sum -c SHA256SUMS
 #
-# Both have millrace.cdx.json, the list of all libraries with their versions, licenses and checksums (CycloneDX).
+# The first two have millrace.cdx.json, the list of all libraries with their versions, licenses and checksums (CycloneDX).
 #
-#   deploy/release.sh                  builds both, and tests a broker from the archive
-#   deploy/release.sh --no-try         only builds
+#   deploy/release.sh                  builds them with the version of pom.xml, and tests a broker from the archive
+#   deploy/release.sh VERSION          the same with a version such as 1.2.0 or 1.2.0-rc.1, from a copy of the sources
+#   deploy/release.sh --no-try         only builds; also with a version
 #   deploy/release.sh --documents DIR  writes only the documentation of both packages, into DIR/archive and DIR/deb
+#
+#   RELEASE_IMAGE       the image repository that the chart uses by default
+#   RELEASE_MAINTAINER  "Name <address>" for the Debian package; default: the author of the last commit
 #
 # Needs a JDK 17, and dpkg-deb for the Debian package.
 # The directory deploy/target/release is deleted first.
-set -euo pipefail
+set -Eeuo pipefail
 deploy="$(cd -P "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
 home="$(dirname "$deploy")"
 out="$deploy/target/release"
@@ -23,6 +28,12 @@ out="$deploy/target/release"
 fail() {
     echo "release: $1" >&2
     exit 1
+}
+trap '[ $BASH_SUBSHELL != 0 ] || echo "release: line $LINENO failed: $BASH_COMMAND" >&2' ERR
+
+usage() {
+    sed -n '2,/^set /s/^# \{0,1\}//p' "$0"
+    exit 2
 }
 
 # The modules that brokers and commands use. jdeps does not detect two of them, which are loaded by name: jdk.crypto.ec
@@ -46,29 +57,60 @@ debian_documents() { # ROOT, which has all in usr/lib/millrace
     local lib="$1/usr/lib/millrace" doc="$1/usr/share/doc/millrace" folder
     mkdir -p "$doc"
     mv "$lib"/{README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,NOTICE,docs} "$doc"
-    mv "$lib/LICENSE" "$doc/copyright"
-    ln -s copyright "$doc/LICENSE"
+    mv "$lib/LICENSE" "$doc"
+    cp "$deploy/debian/copyright" "$doc"
     for folder in deploy integration-tests proto; do
         ln -s "../../../lib/millrace/$folder" "$doc/$folder"
     done
 }
 
-try=1
-case "${1:-}" in
-    "") ;;
-    --no-try) try="" ;;
-    --documents)
-        [ -n "${2:-}" ] || fail "--documents requires a directory"
-        documents "$2/archive"
-        documents "$2/deb/usr/lib/millrace"
-        debian_documents "$2/deb"
-        exit
-        ;;
-    *) sed -n '2,17p' "$0" && exit 2 ;;
-esac
+if [ "${1:-}" = --documents ]; then
+    [ -n "${2:-}" ] || fail "--documents requires a directory"
+    documents "$2/archive"
+    documents "$2/deb/usr/lib/millrace"
+    debian_documents "$2/deb"
+    exit
+fi
+no_try="" wanted=""
+for argument; do
+    case "$argument" in
+        "") ;;
+        --no-try) no_try="$argument" ;;
+        -*) usage ;;
+        *) if [ -z "$wanted" ]; then wanted="$argument"; else usage; fi ;;
+    esac
+done
+# Maven, Debian, Helm and image tags all accept this subset of semantic versions.
+NUMBER='(0|[1-9][0-9]*)'
+LABEL="($NUMBER|[A-Za-z][A-Za-z0-9]*)"
+if [ -n "$wanted" ] && ! [[ "$wanted" =~ ^v?$NUMBER\.$NUMBER\.$NUMBER(-$LABEL(\.$LABEL)*)?$ ]]; then
+    echo "release: '$wanted' is not a valid version. Use one such as 1.2.0 or 1.2.0-rc.1." >&2
+    exit 2
+fi
 
 jdk="${JAVA_HOME:-$(dirname "$(dirname "$(readlink -f "$(command -v javac || true)")")")}"
 [ -x "$jdk/bin/jlink" ] || fail "JDK 17 is required, but '$jdk' does not contain bin/jlink. Install it or set JAVA_HOME."
+
+# The build is reproducible: equal sources give an equal archive.
+epoch="${SOURCE_DATE_EPOCH:-$(git -C "$home" log -1 --format=%ct 2>/dev/null || date +%s)}"
+maintainer="${RELEASE_MAINTAINER:-$(git -C "$home" log -1 --format='%an <%ae>' 2>/dev/null || echo "$(id -un) <$(id -un)@$(uname -n)>")}"
+umask 022
+work="$(mktemp -d)" broker=""
+trap '[ -z "$broker" ] || kill -9 "$broker" 2>/dev/null || true; rm -rf "$work"' EXIT
+
+# Continues in a copy of the sources that has another version, in the build files and in the manual.
+use_version() { # VERSION
+    local copy="$work/sources" own
+    own="$(sed -n '/<version>/{s:.*<version>\(.*\)</version>.*:\1:p;q;}' "$home/pom.xml")"
+    own="${own//./\\.}"
+    mkdir "$copy"
+    tar -C "$home" --exclude=.git --exclude=target --exclude=node_modules -cf - . | tar -C "$copy" -xf -
+    find "$copy" -name pom.xml -exec sed -i "s:<version>$own</version>:<version>$1</version>:" {} +
+    find "$copy/README.md" "$copy/docs" -name '*.md' -exec sed -i -e "s/$own/$1/g" -e "s/${own/-/\~}/${1/-/\~}/g" {} +
+    home="$copy" deploy="$copy/deploy"
+    unset MILLRACE_NO_BUILD
+}
+[ -z "$wanted" ] || use_version "${wanted#v}"
 
 # The launcher builds Millrace if sources are newer than the build.
 version="$("$home/millrace" version | sed -n 's/^millrace //p')"
@@ -79,8 +121,6 @@ name="millrace-$version"
 stage="$out/$name"
 rm -rf "$out"
 mkdir -p "$stage"
-# The build is reproducible: equal sources give an equal archive.
-epoch="${SOURCE_DATE_EPOCH:-$(git -C "$home" log -1 --format=%ct 2>/dev/null || date +%s)}"
 
 # Removes RocksDB's libraries for other systems: the jar contains those of fifteen systems, 90 MB.
 slim_rocksdb() {
@@ -95,6 +135,24 @@ slim_rocksdb() {
             --date="$(date -u -d "@$epoch" +%Y-%m-%dT%H:%M:%SZ)" -C "$scratch" .
     fi
     rm -rf "$scratch"
+}
+
+# Unpacks the native libraries for this system into lib/jni, where the launcher finds them.
+native_libraries() {
+    local jar entries pattern
+    case "$system-$processor" in
+        linux-x86_64) pattern='/amd64/|/x86_64/|_x86_64\.so|linux64\.so' ;;
+        linux-aarch64) pattern='/aarch64/|_aarch_64\.so|linux-aarch64\.so' ;;
+        *) return 0 ;;
+    esac
+    mkdir "$work/jni" "$stage/lib/jni"
+    for jar in "$stage"/lib/*.jar; do
+        # Names are not compressed in a jar, so this skips most jars without starting Java.
+        LC_ALL=C grep -qaE 'lib[A-Za-z0-9_.-]+\.so' "$jar" || continue
+        mapfile -t entries < <("$jdk/bin/jar" --list --file "$jar" | grep -iE '(linux|epoll).*\.so$' | grep -E "$pattern")
+        [ ${#entries[@]} = 0 ] || (cd "$work/jni" && "$jdk/bin/jar" --extract --file "$jar" "${entries[@]}")
+    done
+    find "$work/jni" -type f -exec mv -t "$stage/lib/jni" {} +
 }
 
 runtime() {
@@ -118,13 +176,15 @@ client() {
 bom() {
     (cd "$home" && ./mvnw -B -q -pl deploy -am "org.cyclonedx:cyclonedx-maven-plugin:$CYCLONEDX:makeAggregateBom" \
         -DoutputFormat=json -DoutputName=millrace.cdx -DincludeBomSerialNumber=false -DincludeTestScope=false \
-        -DexcludeTestProject=true </dev/null)
+        -DexcludeTestProject=true </dev/null >&2)
     cp "$home/target/millrace.cdx.json" "$stage"
 }
 
 stage() {
     mkdir -p "$stage/lib" "$stage/conf"
     documents "$stage"
+    sed -i -e "s/^version:.*/version: $version/" -e "s/^appVersion:.*/appVersion: $version/" "$stage/deploy/chart/Chart.yaml"
+    sed -i "s|^  repository: millrace\$|  repository: ${RELEASE_IMAGE:-millrace}|" "$stage/deploy/chart/values.yaml"
     cp "$home/millrace" "$stage"
     cp "$home"/deploy/target/lib/*.jar "$stage/lib"
     cp "$deploy/conf/millrace.yaml" "$stage/conf"
@@ -132,33 +192,49 @@ stage() {
     client
     bom
     slim_rocksdb "$(echo "$stage"/lib/rocksdbjni-*.jar)"
+    native_libraries
     runtime
+    chmod -R u+w,go=rX "$stage"
 }
 
-archive() {
-    tar -C "$out" --sort=name --mtime="@$epoch" --owner=0 --group=0 --numeric-owner -cf - "$name" |
-        gzip -n >"$out/$name-$system-$processor.tar.gz"
-    echo "$out/$name-$system-$processor.tar.gz"
+pack() { # PARENT DIRECTORY FILE
+    tar -C "$1" --sort=name --mtime="@$epoch" --owner=0 --group=0 --numeric-owner -cf - "$2" | gzip -n >"$3"
+    echo "$3"
+}
+
+chart() {
+    cp -rL "$stage/deploy/chart" "$work/millrace"
+    pack "$work" millrace "$out/$name.tgz"
+}
+
+# Prints a file of deploy/debian with its placeholders replaced.
+debian_file() { # NAME PLACEHOLDER=VALUE...
+    local text pair
+    text="$(cat "$deploy/debian/$1")"
+    # A hyphen in the version would start a Debian revision; ~ sorts before the release.
+    for pair in "VERSION=${version/-/\~}" "MAINTAINER=$maintainer" "${@:2}"; do
+        text="${text//"@${pair%%=*}@"/"${pair#*=}"}"
+    done
+    echo "$text"
 }
 
 deb() {
-    local root="$out/deb" architecture libc
+    local root="$out/deb" share="$out/deb/usr/share" architecture
     architecture="$(dpkg --print-architecture)"
-    libc="$(getconf GNU_LIBC_VERSION | cut -d' ' -f2)"
-    install -d "$root/DEBIAN" "$root/usr/lib" "$root/usr/bin" "$root/etc/millrace" \
-        "$root/usr/lib/systemd/system" "$root/usr/share/bash-completion/completions"
+    install -d "$root"/{DEBIAN,usr/bin,usr/lib/systemd/system,etc/millrace} "$share"/{bash-completion/completions,man/man1,millrace}
     cp -r "$stage" "$root/usr/lib/millrace"
     rm -r "$root/usr/lib/millrace/conf"
     debian_documents "$root"
     ln -s ../lib/millrace/millrace "$root/usr/bin/millrace"
-    "$stage/millrace" completion >"$root/usr/share/bash-completion/completions/millrace"
-    install -m 644 "$deploy/conf/millrace.yaml" "$deploy/systemd/environment" "$root/etc/millrace"
+    "$stage/millrace" completion | sed '1{/^#!/d;}' >"$share/bash-completion/completions/millrace"
+    install -m 644 "$deploy/conf/millrace.yaml" "$deploy/systemd/environment" "$share/millrace"
     install -m 644 "$deploy/systemd/millrace.service" "$root/usr/lib/systemd/system"
     install -m 755 "$deploy"/debian/{postinst,prerm,postrm} "$root/DEBIAN"
-    install -m 644 "$deploy/debian/conffiles" "$root/DEBIAN"
-    # A hyphen in the version would start a Debian revision; ~ sorts before the release.
-    sed -e "s/@VERSION@/${version/-/\~}/" -e "s/@ARCHITECTURE@/$architecture/" -e "s/@LIBC@/$libc/" \
-        -e "s/@SIZE@/$(du -sk "$root" | cut -f1)/" "$deploy/debian/control" >"$root/DEBIAN/control"
+    debian_file changelog "DATE=$(date -uR -d "@$epoch")" | gzip -9n >"$share/doc/millrace/changelog.gz"
+    debian_file millrace.1 | gzip -9n >"$share/man/man1/millrace.1.gz"
+    (cd "$root" && find usr -type f -print0 | LC_ALL=C sort -z | xargs -0 md5sum >DEBIAN/md5sums)
+    debian_file control "ARCHITECTURE=$architecture" "LIBC=$(getconf GNU_LIBC_VERSION | cut -d' ' -f2)" "SIZE=$(du -sk "$root" | cut -f1)" \
+        "JAVA=$(sed -n 's/^JAVA_VERSION="\(.*\)"/\1/p' "$stage/runtime/release")" >"$root/DEBIAN/control"
     find "$root" -exec touch --no-dereference --date="@$epoch" {} +
     SOURCE_DATE_EPOCH="$epoch" dpkg-deb --root-owner-group -Zgzip --build "$root" "$out/millrace_${version/-/\~}_$architecture.deb" >/dev/null
     rm -rf "$root"
@@ -167,8 +243,8 @@ deb() {
 
 # Tests the archive: a broker from it stores a record and returns it.
 try() {
-    local scratch broker port tries=0
-    scratch="$(mktemp -d)"
+    local scratch="$work/try" port tries=0
+    mkdir "$scratch"
     tar -C "$scratch" -xzf "$out/$name-$system-$processor.tar.gz"
     env -i PATH=/usr/bin:/bin "$scratch/$name/millrace" prepare
     env -i PATH=/usr/bin:/bin MILLRACE_HEAP=256m "$scratch/$name/millrace" broker --data "$scratch/data" --port 0 --http-port 0 \
@@ -182,16 +258,17 @@ try() {
     port="$(sed -n 's/.*"grpcPort":\([0-9]*\).*/\1/p' "$scratch/ready")"
     export MILLRACE_BOOTSTRAP="127.0.0.1:$port"
     "$scratch/$name/millrace" topic create t --partitions 1 >/dev/null
-    echo "it works" | "$scratch/$name/millrace" produce t - --format lines >/dev/null 2>&1
-    [ "$("$scratch/$name/millrace" consume t --from start --max 1 2>/dev/null)" = "it works" ] || fail "the test record could not be read back"
+    echo "it works" | "$scratch/$name/millrace" produce t - --format lines --quiet >/dev/null
+    [ "$("$scratch/$name/millrace" consume t --from start --max 1 --quiet)" = "it works" ] || fail "the test record could not be read back"
     kill $broker
     wait $broker || [ $? = 143 ] || fail "the broker did not shut down cleanly"
-    rm -rf "$scratch"
+    broker=""
     echo "smoke test passed: the broker from the archive stored a record, returned it and shut down" >&2
 }
 
 stage
-archive
+pack "$out" "$name" "$out/$name-$system-$processor.tar.gz"
+chart
 if command -v dpkg-deb >/dev/null; then
     deb
 else
@@ -200,4 +277,4 @@ fi
 rm -rf "$stage"
 (cd "$out" && sha256sum -- millrace* >SHA256SUMS)
 echo "$out/SHA256SUMS"
-[ -z "$try" ] || try
+[ -n "$no_try" ] || try
