@@ -29,7 +29,7 @@
     </encoder>
   </appender>
 
-  <!-- Ratis' lines in short: it says the same a hundred times a second while a broker is away. -->
+  <!-- Limits the messages of libraries. Ratis and gRPC repeat theirs for as long as a broker is away. -->
   <appender name="digest" class="io.millrace.broker.ops.RaftLogDigest">
     <appender-ref ref="${format}"/>
   </appender>

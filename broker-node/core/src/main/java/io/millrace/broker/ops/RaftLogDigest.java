@@ -20,18 +20,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * Passes log events on, and shortens those of Ratis. While a broker is offline, Ratis logs that some hundred times a
  * second, with a stack trace each. Per class and level of Ratis, only the first few events of every ten seconds are
- * passed on, without their stack traces, and then the number of events left out. All other events pass unchanged.
- * Thread safe.
+ * passed on, without their stack traces, and then the number of events left out.
+ *
+ * <p>The warnings and errors of other libraries are limited to as many in a minute. For example, gRPC logs every attempt to
+ * resolve the name of a broker that has no address. Millrace's own events pass unchanged. Thread safe.
  */
 public final class RaftLogDigest extends UnsynchronizedAppenderBase<ILoggingEvent>
         implements AppenderAttachable<ILoggingEvent> {
     private static final String RATIS = "org.apache.ratis.";
-    private static final long WINDOW_MILLIS = 10_000;
+    private static final long RATIS_WINDOW_MILLIS = 10_000;
+    private static final long OTHER_WINDOW_MILLIS = 60_000;
     private static final int LINES_IN_A_WINDOW = 3;
 
     private final AppenderAttachableImpl<ILoggingEvent> targets = new AppenderAttachableImpl<>();
 
-    /** Its size is bounded by the number of Ratis' classes. */
+    /** Its size is bounded by the number of the libraries' classes. */
     @GuardedBy("this")
     private final Map<String, Window> windows = new HashMap<>();
 
@@ -44,26 +47,34 @@ public final class RaftLogDigest extends UnsynchronizedAppenderBase<ILoggingEven
 
     @Override
     protected void append(ILoggingEvent event) {
-        if (!event.getLoggerName().startsWith(RATIS)) {
+        boolean isOfRatis = event.getLoggerName().startsWith(RATIS);
+        if (!isOfRatis && !isLibraryWarning(event)) {
             targets.appendLoopOnAppenders(event);
             return;
         }
-        long leftOut = take(event);
+        long leftOut = take(event, isOfRatis ? RATIS_WINDOW_MILLIS : OTHER_WINDOW_MILLIS);
         if (leftOut > 0) {
             targets.appendLoopOnAppenders(line(event, leftOut + " similar messages were suppressed"));
         }
         if (leftOut >= 0) {
-            targets.appendLoopOnAppenders(line(event, withCause(event)));
+            targets.appendLoopOnAppenders(isOfRatis ? line(event, withCause(event)) : event);
         }
     }
 
+    private static boolean isLibraryWarning(ILoggingEvent event) {
+        String logger = event.getLoggerName();
+        return event.getLevel().isGreaterOrEqual(Level.WARN)
+                && !logger.startsWith("io.millrace.")
+                && !logger.startsWith("millrace.");
+    }
+
     /** Returns how many events were left out before this one; -1: this one is left out too. */
-    private synchronized long take(ILoggingEvent event) {
+    private synchronized long take(ILoggingEvent event, long windowMillis) {
         Window window = windows.computeIfAbsent(event.getLevel() + " " + event.getLoggerName(), any -> new Window());
         long leftOut = 0;
-        if (event.getTimeStamp() >= window.endMillis || event.getTimeStamp() < window.endMillis - WINDOW_MILLIS) {
+        if (event.getTimeStamp() >= window.endMillis || event.getTimeStamp() < window.endMillis - windowMillis) {
             leftOut = window.leftOut;
-            window.endMillis = event.getTimeStamp() + WINDOW_MILLIS;
+            window.endMillis = event.getTimeStamp() + windowMillis;
             window.lines = 0;
             window.leftOut = 0;
         }

@@ -97,4 +97,26 @@ class RaftLogDigestTest {
         }
         assertThat(target.list).hasSize(50).allMatch(line -> line.getThrowableProxy() != null);
     }
+
+    @Test
+    void limitsTheWarningsOfOtherLibraries() {
+        for (int second = 0; second <= 60; second++) {
+            say(
+                    "io.grpc.internal.ManagedChannelImpl",
+                    Level.WARN,
+                    second * 1_000L,
+                    "Failed to resolve name",
+                    new IOException("no address"));
+        }
+        assertThat(lines()).hasSize(5).contains("57 similar messages were suppressed");
+        assertThat(target.list.get(0).getThrowableProxy()).isNotNull();
+    }
+
+    @Test
+    void neverLimitsTheAuditLog() {
+        for (int i = 0; i < 50; i++) {
+            say("millrace.audit", Level.WARN, 1_000, "refused", null);
+        }
+        assertThat(lines()).hasSize(50);
+    }
 }
