@@ -3,13 +3,19 @@ package io.millrace.cli.cluster;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.Quantities;
+import io.millrace.client.Admin;
+import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
 import io.millrace.client.RetriableException;
 import io.millrace.client.StopAssessment;
+import io.millrace.error.ErrorCode;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -30,6 +36,7 @@ import picocli.CommandLine.Parameters;
         })
 final class ClusterCanStopCommand extends ListingCommand {
     private static final long PAUSE_MILLIS = 500;
+    private static final int FAULT_TOLERANT_REPLICAS = 3;
 
     @Parameters(paramLabel = "BROKER", description = "Broker ID.")
     private int broker;
@@ -45,9 +52,14 @@ final class ClusterCanStopCommand extends ListingCommand {
             description = "Maximum time to wait with --wait. Default: ${DEFAULT-VALUE}.")
     private Duration patience = Duration.ofHours(1);
 
+    @Option(
+            names = "--replicated-only",
+            description = "Ignore shards with fewer than three replicas, which no restart can keep available.")
+    private boolean isReplicatedOnly;
+
     @Override
     protected ExitCode run(MillraceClient client) throws InterruptedException {
-        StopAssessment assessment = isWaiting ? await(client) : client.admin().canStopBroker(broker);
+        StopAssessment assessment = isWaiting ? await(client) : assess(client.admin());
         if (isForScripts()) {
             printValue(assessment);
         } else {
@@ -57,6 +69,34 @@ final class ClusterCanStopCommand extends ListingCommand {
         return assessment.canStop() ? ExitCode.OK : ExitCode.UNAVAILABLE;
     }
 
+    private StopAssessment assess(Admin admin) throws InterruptedException {
+        StopAssessment all = assessAllShards(admin);
+        if (all.canStop() || !isReplicatedOnly) {
+            return all;
+        }
+        Set<Integer> ignored = admin.describeCluster().shards().stream()
+                .filter(shard -> shard.replicas().size() < FAULT_TOLERANT_REPLICAS)
+                .map(ClusterDescription.Shard::id)
+                .collect(Collectors.toSet());
+        List<StopAssessment.Obstacle> rest = all.obstacles().stream()
+                .filter(obstacle -> !ignored.contains(obstacle.shard()))
+                .toList();
+        return new StopAssessment(broker, rest.isEmpty(), rest);
+    }
+
+    private StopAssessment assessAllShards(Admin admin) throws InterruptedException {
+        try {
+            return admin.canStopBroker(broker);
+        } catch (MillraceException e) {
+            if (e.code() != ErrorCode.UNSUPPORTED_VERSION) {
+                throw e;
+            }
+            ClusterDescription first = admin.describeCluster();
+            TimeUnit.MILLISECONDS.sleep(2 * PAUSE_MILLIS);
+            return new StopEstimate(first, admin.describeCluster()).assess(broker);
+        }
+    }
+
     /** Returns the first assessment without obstacles, or the last one before the timeout. */
     private StopAssessment await(MillraceClient client) throws InterruptedException {
         long start = terminal.nanos().getAsLong();
@@ -64,7 +104,7 @@ final class ClusterCanStopCommand extends ListingCommand {
         while (true) {
             List<String> state;
             try {
-                StopAssessment assessment = client.admin().canStopBroker(broker);
+                StopAssessment assessment = assess(client.admin());
                 if (assessment.canStop() || isOver(start)) {
                     return assessment;
                 }
