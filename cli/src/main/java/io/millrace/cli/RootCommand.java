@@ -14,6 +14,7 @@ import io.millrace.cli.bench.BenchCommand;
 import io.millrace.cli.cert.CertCommand;
 import io.millrace.cli.cluster.ClusterCommand;
 import io.millrace.cli.cluster.ClusterStatusCommand;
+import io.millrace.cli.cluster.NodeLabelCommand;
 import io.millrace.cli.cluster.VerifyCommand;
 import io.millrace.cli.command.ElsewhereCommand;
 import io.millrace.cli.command.ExitCode;
@@ -86,6 +87,7 @@ import picocli.CommandLine.Spec;
             RulesCommand.class,
             WhyCommand.class,
             ElsewhereCommand.Inspect.class,
+            NodeLabelCommand.class,
             VersionCommand.class,
             CompletionCommand.class,
             HelpCommand.class
