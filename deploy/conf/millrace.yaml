@@ -42,6 +42,11 @@ data-directory: /var/lib/millrace
 # its running brokers. If empty, the broker is standalone.
 #cluster.seeds:
 
+# Comma-separated list of the brokers that are not seeds, as host:port. A broker with an empty data directory
+# joins the cluster of any of them, and forms a new cluster only after all have responded that they are in
+# none. Requires cluster.seeds.
+#cluster.contacts:
+
 # If true, a broker with an empty data directory never forms a cluster, but waits until it can join one. Set
 # it on all brokers once the cluster runs, so that seeds that lose their disks cannot form a second cluster.
 # Requires cluster.seeds.
@@ -378,6 +383,21 @@ data-directory: /var/lib/millrace
 # PEM file with the CA certificates that issue client certificates. The common name (CN) of a client
 # certificate is the user name. If empty, authentication with client certificates is disabled.
 #tls.client-authorities:
+
+# PEM file with a second certificate and its intermediates, for example from a public CA. The client ports
+# present it to clients that connect by one of its names. It is found and reloaded like tls.certificate.
+#tls.public-certificate:
+
+# PEM file with the unencrypted private key for tls.public-certificate. The file must not be readable by other
+# users.
+#tls.public-key:
+
+# Name of the first administrator; see admin.password-file.
+#admin.user: admin
+
+# File with the password of the first administrator. If a secured cluster has no users, the broker creates
+# admin.user before it is ready. Otherwise the file is not read.
+#admin.password-file:
 
 # Issuer (iss claim) of the identity provider whose JWTs are accepted for authentication. If empty, OIDC
 # authentication is disabled.

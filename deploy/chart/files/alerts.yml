@@ -1,5 +1,6 @@
 # Alert rules for Prometheus. docs/operate/runbook.md explains how to diagnose and resolve each alert.
 # They expect the job name "millrace": see docs/operate/monitoring.md.
+# The labels job, namespace, service and cluster tell clusters apart, so every aggregation keeps them.
 groups:
   - name: millrace
     rules:
@@ -12,8 +13,17 @@ groups:
           summary: 'Broker {{ $labels.instance }} is not responding.'
           description: 'Prometheus has failed to scrape the broker for one minute.'
           runbook: docs/operate/runbook.md#millracedown
+      - alert: MillraceBrokerMissing
+        expr: 'max by (job, namespace, service, cluster) (millrace_brokers{job="millrace"}) - count by (job, namespace, service, cluster) (up{job="millrace"}) > 0 or (max by (job, namespace, service, cluster) (max_over_time(millrace_brokers{job="millrace"}[1d])) unless count by (job, namespace, service, cluster) (up{job="millrace"}))'
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Prometheus has no target for {{ $value }} of the brokers.'
+          description: 'A pod has no address or was deleted, or the scrape configuration lacks a broker.'
+          runbook: docs/operate/runbook.md#millracebrokermissing
       - alert: MillraceShardWithoutLeader
-        expr: 'max by (shard) (millrace_shard_leading) == 0'
+        expr: 'max by (job, namespace, service, cluster, shard) (millrace_shard_leading) == 0'
         for: 1m
         labels:
           severity: critical
@@ -22,7 +32,7 @@ groups:
           description: 'The partitions of this shard are unavailable for reads and writes.'
           runbook: docs/operate/runbook.md#millraceshardwithoutleader
       - alert: MillraceShardUnderReplicated
-        expr: 'max by (shard) (millrace_shard_under_replicated) == 1'
+        expr: 'max by (job, namespace, service, cluster, shard) (millrace_shard_under_replicated) == 1'
         for: 10m
         labels:
           severity: warning
@@ -31,7 +41,7 @@ groups:
           description: 'The shard tolerates fewer failures than it should. Do not stop another broker.'
           runbook: docs/operate/runbook.md#millraceshardunderreplicated
       - alert: MillraceReplicaLagging
-        expr: 'max by (shard, replica) (millrace_replica_lag_seconds) > 120'
+        expr: 'max by (job, namespace, service, cluster, shard, replica) (millrace_replica_lag_seconds) > 120'
         for: 1m
         labels:
           severity: warning
@@ -66,7 +76,7 @@ groups:
           description: 'The estimate is based on disk usage over the last six hours.'
           runbook: docs/operate/runbook.md#millracediskfillsup
       - alert: MillraceAppendsFail
-        expr: 'sum by (instance, shard) (rate(millrace_shard_commit_failed_seconds_count[5m])) > 0'
+        expr: 'sum by (job, namespace, service, cluster, instance, shard) (rate(millrace_shard_commit_failed_seconds_count[5m])) > 0'
         for: 5m
         labels:
           severity: warning
@@ -75,7 +85,7 @@ groups:
           description: 'Writes timed out before a majority of replicas committed them.'
           runbook: docs/operate/runbook.md#millraceappendsfail
       - alert: MillraceDiskSlow
-        expr: 'histogram_quantile(0.99, sum by (instance, le) (rate(millrace_shard_force_seconds_bucket[5m]))) > 0.25'
+        expr: 'histogram_quantile(0.99, sum by (job, namespace, service, cluster, instance, le) (rate(millrace_shard_force_seconds_bucket[5m]))) > 0.25'
         for: 10m
         labels:
           severity: warning
@@ -92,7 +102,7 @@ groups:
           description: 'See the log of the group coordinator {{ $labels.instance }} for the group and partition.'
           runbook: docs/operate/runbook.md#millracegroupstalled
       - alert: MillraceGroupFallsBehind
-        expr: 'max by (millrace_namespace, group, topic) (millrace_group_lag_seconds) > 600 and sum by (millrace_namespace, group, topic) (deriv(millrace_group_lag_records[15m])) > 0'
+        expr: 'max by (job, namespace, service, cluster, millrace_namespace, group, topic) (millrace_group_lag_seconds) > 600 and sum by (job, namespace, service, cluster, millrace_namespace, group, topic) (deriv(millrace_group_lag_records[15m])) > 0'
         for: 15m
         labels:
           severity: warning
@@ -109,7 +119,7 @@ groups:
           description: 'See the log of the partition leader {{ $labels.instance }} for the queue name.'
           runbook: docs/operate/runbook.md#millracequeuestalled
       - alert: MillraceQueueGivesUp
-        expr: 'sum by (millrace_namespace, queue) (millrace_queue_dead_messages) - sum by (millrace_namespace, queue) (millrace_queue_dead_messages offset 15m) > 0'
+        expr: 'sum by (job, namespace, service, cluster, millrace_namespace, queue) (millrace_queue_dead_messages) - sum by (job, namespace, service, cluster, millrace_namespace, queue) (millrace_queue_dead_messages offset 15m) > 0'
         labels:
           severity: warning
         annotations:
@@ -152,12 +162,22 @@ groups:
           runbook: docs/operate/runbook.md#millraceclockwrong
       - alert: MillraceCertificateExpires
         expr: 'millrace_certificate_expires_seconds < 30 * 24 * 3600'
+        # cert-manager renews a certificate of 90 days when 30 are left.
+        for: 15m
         labels:
           severity: warning
         annotations:
           summary: 'The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
           description: 'After the certificate expires, clients and other brokers cannot open new connections to this broker.'
           runbook: docs/operate/runbook.md#millracecertificateexpires
+      - alert: MillracePublicCertificateExpires
+        expr: 'millrace_public_certificate_expires_seconds < 10 * 24 * 3600'
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The public certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.'
+          description: 'After the certificate expires, clients that use one of its names cannot open new connections.'
+          runbook: docs/operate/runbook.md#millracepubliccertificateexpires
       - alert: MillraceDamageFound
         expr: 'increase(millrace_shard_damage_found_total[1h]) > 0'
         labels:
@@ -207,7 +227,7 @@ groups:
           description: 'Its partitions, groups and transactional IDs are unavailable.'
           runbook: docs/operate/runbook.md#millracereassignmentfenced
       - alert: MillraceNamespaceFillsUp
-        expr: 'max by (job, name) (millrace_quota_used{quota="stored-bytes"} / (millrace_quota_limit > 0)) >= 0.9'
+        expr: 'max by (job, namespace, service, cluster, name) (millrace_quota_used{quota="stored-bytes"} / (millrace_quota_limit > 0)) >= 0.9'
         for: 1m
         labels:
           severity: warning
@@ -274,7 +294,7 @@ groups:
           description: 'Offloaded records may be unreadable, and restore points incomplete.'
           runbook: docs/operate/runbook.md#millraceobjectdamaged
       - alert: MillraceMirrorBehind
-        expr: 'max by (job, link) (millrace_mirror_behind_seconds) > 300'
+        expr: 'max by (job, namespace, service, cluster, link) (millrace_mirror_behind_seconds) > 300'
         for: 1m
         labels:
           severity: warning
@@ -283,7 +303,7 @@ groups:
           description: 'A failover would lose the records of this time.'
           runbook: docs/operate/runbook.md#millracemirrorbehind
       - alert: MillraceMirrorFailed
-        expr: 'sum by (job, link, topic) (millrace_mirror_failed_partitions) > 0'
+        expr: 'sum by (job, namespace, service, cluster, link, topic) (millrace_mirror_failed_partitions) > 0'
         labels:
           severity: critical
         annotations:
@@ -291,7 +311,7 @@ groups:
           description: 'The copy does not resume by itself.'
           runbook: docs/operate/runbook.md#millracemirrorfailed
       - alert: MillraceMirrorLostRecords
-        expr: 'sum by (job, link, topic) (increase(millrace_mirror_lost_offsets_total[1h])) > 0'
+        expr: 'sum by (job, namespace, service, cluster, link, topic) (increase(millrace_mirror_lost_offsets_total[1h])) > 0'
         labels:
           severity: critical
         annotations:
@@ -299,7 +319,7 @@ groups:
           description: 'Consumers of the mirror do not get these records.'
           runbook: docs/operate/runbook.md#millracemirrorlostrecords
       - alert: MillraceMirrorLateWrites
-        expr: 'max by (job, link, topic) (millrace_mirror_late_records) > 0'
+        expr: 'max by (job, namespace, service, cluster, link, topic) (millrace_mirror_late_records) > 0'
         labels:
           severity: critical
         annotations:
@@ -307,7 +327,7 @@ groups:
           description: 'A producer may still write to the source.'
           runbook: docs/operate/runbook.md#millracemirrorlatewrites
       - alert: MillraceMirrorOffsetsOld
-        expr: 'max by (job, link) (millrace_mirror_positions_age_seconds) > 300'
+        expr: 'max by (job, namespace, service, cluster, link) (millrace_mirror_positions_age_seconds) > 300'
         for: 1m
         labels:
           severity: warning

@@ -163,4 +163,21 @@ final class LostSeedTest {
             assertThat(cluster.directory(1).resolve("cluster")).doesNotExist();
         }
     }
+
+    @Test
+    @Nightly
+    void theOnlySeedWaitsForItsContacts() throws IOException {
+        try (TestCluster cluster = TestCluster.start(directory, 1)) {
+            UUID id = grow(cluster);
+            cluster.stopAll();
+            empty(cluster, 1);
+
+            CompletableFuture<TestBroker> seed = cluster.startLater(
+                    1, "cluster.contacts=127.0.0.1:" + cluster.ports(2).get(0));
+            await().during(Duration.ofSeconds(2)).atMost(PATIENCE).until(() -> !seed.isDone());
+            adopt(cluster, List.of(cluster.startLater(2), cluster.startLater(3), seed));
+
+            assertMember(cluster.broker(1), id);
+        }
+    }
 }

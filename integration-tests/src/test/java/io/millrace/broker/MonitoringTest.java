@@ -66,7 +66,11 @@ class MonitoringTest {
     @BeforeAll
     static void start() {
         new TestCertificates().broker(directory.resolve("tls"), 1);
-        broker = TestBroker.start(directory, "object-store.url=" + objects);
+        broker = TestBroker.start(
+                directory,
+                "object-store.url=" + objects,
+                "tls.public-certificate=tls/broker.pem",
+                "tls.public-key=tls/broker.key");
         broker.createTopic("letters", 2);
         var unusedStored = broker.produce()
                 .publish(PublishRequest.newBuilder()
@@ -240,5 +244,14 @@ class MonitoringTest {
                     .isEqualTo("docs/operate/runbook.md#" + name.toLowerCase(java.util.Locale.ROOT));
         }
         assertThat(sections).isEqualTo(names);
+    }
+
+    /** Otherwise a healthy cluster hides the fault of another one in the same Prometheus. */
+    @Test
+    void everyAggregationKeepsClustersApart() throws IOException {
+        assertThat(alerts().findValuesAsText("expr"))
+                .allSatisfy(expression -> assertThat(expression)
+                        .doesNotContainPattern(
+                                "\\b(sum|min|max|avg|count)\\b(?! by \\(job, namespace, service, cluster\\b)"));
     }
 }

@@ -5,7 +5,9 @@ import io.netty.handler.ssl.ApplicationProtocolNegotiator;
 import io.netty.handler.ssl.SslContext;
 import java.util.List;
 import java.util.function.Supplier;
+import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSessionContext;
 
 /**
@@ -16,6 +18,9 @@ import javax.net.ssl.SSLSessionContext;
  * records in one call and into one buffer. The engines of {@code newEngine} take one call and one buffer for each record.
  */
 public final class LiveSslContext extends SslContext {
+    /** The server name for which a broker always presents its own certificate, and never its public one. */
+    public static final String BROKER_NAME = "millrace";
+
     private final Supplier<SslContext> newest;
 
     /** @param newest returns contexts that differ in certificates and keys only; called for each connection */
@@ -46,7 +51,15 @@ public final class LiveSslContext extends SslContext {
 
     @Override
     public SSLEngine newEngine(ByteBufAllocator allocator, String peerHost, int peerPort) {
-        return newest.get().newHandler(allocator, peerHost, peerPort).engine();
+        SSLEngine engine =
+                newest.get().newHandler(allocator, peerHost, peerPort).engine();
+        if (BROKER_NAME.equals(peerHost)) {
+            // By default, a name without a dot is not sent.
+            SSLParameters parameters = engine.getSSLParameters();
+            parameters.setServerNames(List.of(new SNIHostName(peerHost)));
+            engine.setSSLParameters(parameters);
+        }
+        return engine;
     }
 
     @Override

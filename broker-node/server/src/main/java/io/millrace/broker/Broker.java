@@ -80,7 +80,7 @@ public final class Broker implements RunningBroker {
 
         listeners.grpc().started(active::isRegistered);
         active.serving();
-        declared.apply(host, role, active, listeners.definitions());
+        declared.apply(host, role, active, core.core().logins(), listeners.definitions());
         parts.onStop("readiness", host.readiness()::stopping);
         firstLogin = listeners.firstLogin(host);
         new OpenWarning(config, host.tls().level(), host.tls().isOn(), listeners.ports()).start(core.tasks());

@@ -257,6 +257,12 @@ public final class ConnectionOptions {
     private Target withAdminToken(Terminal terminal, String address, String origin, AdminTokenFile local) {
         if (local.authorities() != null) {
             secured = tls.config(terminal.environment(), TlsConfig.of(local.authorities()));
+            // With another CA or server name, the user expects a certificate other than the broker's own.
+            if (secured != null
+                    && secured.serverName().isEmpty()
+                    && local.authorities().equals(secured.authorities())) {
+                secured = secured.withServerName(local.serverName());
+            }
         }
         return new Target(address, forward, origin, local);
     }

@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param address of the broker
  * @param authorities the file with those that issued its certificate; null: the broker has none
+ * @param serverName the name to verify in that certificate, or empty for the host of the address
  */
 public record AdminTokenFile(
-        String address, String token, @Nullable Path authorities) {
+        String address, String token, @Nullable Path authorities, String serverName) {
     private static final String NAME = "admin.token";
     private static final String VARIABLE = "MILLRACE_DATA_DIRECTORY";
     private static final String STANDARD_DIRECTORY = "/var/lib/millrace";
@@ -39,7 +40,11 @@ public record AdminTokenFile(
         String authorities = lines.getProperty("authorities");
         return address == null || token == null
                 ? null
-                : new AdminTokenFile(address, token, authorities == null ? null : Path.of(authorities));
+                : new AdminTokenFile(
+                        address,
+                        token,
+                        authorities == null ? null : Path.of(authorities),
+                        lines.getProperty("server-name", ""));
     }
 
     /** Returns the file of MILLRACE_DATA_DIRECTORY if its broker has this address; otherwise null. */

@@ -42,6 +42,7 @@ final class JoinOnly {
     static Optional<Finding> judge(int members, List<BrokerDetails> brokers) {
         List<String> exposed = brokers.stream()
                 .filter(broker -> value(broker, JOIN_ONLY).equalsIgnoreCase("false"))
+                .filter(broker -> !hasContacts(broker))
                 .filter(broker -> seeds(broker) > 0 && seeds(broker) < members)
                 .map(broker -> String.valueOf(broker.id()))
                 .toList();
@@ -55,6 +56,13 @@ final class JoinOnly {
                         + ": seeds that lose their disks could form a second cluster",
                 "Set " + JOIN_ONLY + " to true on all brokers. It applies from their next start (see"
                         + " docs/operate/cluster.md)."));
+    }
+
+    /** Even an empty list counts, because the Helm chart computes it at each start. */
+    private static boolean hasContacts(BrokerDetails broker) {
+        return broker.settings().stream()
+                .anyMatch(setting -> setting.key().equals("cluster.contacts")
+                        && !setting.source().equals("default"));
     }
 
     private static long seeds(BrokerDetails broker) {

@@ -44,4 +44,16 @@ class JoinOnlyTest {
         assertThat(JoinOnly.judge(3, List.of(broker(1), broker(2, seeds("a:1")))))
                 .isEmpty();
     }
+
+    @Test
+    void contactsReplaceTheSetting() {
+        for (String source : List.of("default", "command line")) {
+            BrokerDetails broker = broker(
+                    1,
+                    seeds("a:1"),
+                    new SettingValue("cluster.join-only", "false", "", "", ""),
+                    new SettingValue("cluster.contacts", "", source, "", ""));
+            assertThat(JoinOnly.judge(3, List.of(broker)).isPresent()).isEqualTo(source.equals("default"));
+        }
+    }
 }

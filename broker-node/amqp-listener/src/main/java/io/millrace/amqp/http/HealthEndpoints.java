@@ -11,10 +11,13 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The health checks. Each answers 200, or 503 with a reason. */
 record HealthEndpoints(int self, Core core, FrontEndContext context, InstantSource clock, List<OpenPort> ports) {
@@ -78,7 +81,10 @@ record HealthEndpoints(int self, Core core, FrontEndContext context, InstantSour
                 .choice("unit", "days", "weeks", "months", "years")
                 .toUpperCase(Locale.ROOT));
         Duration within = unit.getDuration().multipliedBy(request.path().number("within", 0));
-        Instant end = context.tls().end();
+        Instant end = Stream.of(context.tls().end(), context.tls().publicEnd())
+                .filter(Objects::nonNull)
+                .min(Comparator.naturalOrder())
+                .orElse(null);
         return result(
                 end == null || Duration.between(clock.instant(), end).compareTo(within) > 0,
                 "The broker's certificate expires at " + end + ".");

@@ -25,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +41,7 @@ public final class OpsServer implements AutoCloseable {
     private static final String JSON = "application/json";
     private static final String TEXT = "text/plain; charset=utf-8";
     private static final String CAN_STOP = "/can-stop";
+    private static final Pattern SERVING = Pattern.compile("[?&]serving(=|=true)?(&|$)");
 
     private final ConnectionLimit limit;
     private final Supplier<String> metrics;
@@ -142,7 +144,9 @@ public final class OpsServer implements AutoCloseable {
         } else if (path.equals("/readyz")) {
             run(probes, call, () -> {
                 Readiness.State state = readiness.state();
-                answer(call, state.isReady() ? 200 : 503, JSON, () -> json(state));
+                boolean passes = state.isReady()
+                        || (state.isServing() && SERVING.matcher(call.target()).find());
+                answer(call, passes ? 200 : 503, JSON, () -> json(state));
             });
         } else if (call.isProbeOnly()) {
             limit.recordProbeOnlyRefusal(call.remote().getAddress());
@@ -240,6 +244,13 @@ public final class OpsServer implements AutoCloseable {
                 json.writeString(reason);
             }
             json.writeEndArray();
+            if (!state.neededBrokers().isEmpty()) {
+                json.writeArrayFieldStart("neededBrokers");
+                for (int broker : state.neededBrokers()) {
+                    json.writeNumber(broker);
+                }
+                json.writeEndArray();
+            }
         });
     }
 

@@ -15,10 +15,24 @@ public final class Readiness {
      * are open
      * @param bytesLeft to read before the next shard is open
      * @param reasons empty: ready
+     * @param isServing whether the broker is ready, apart from shards that have lost their leader on all brokers
+     * @param neededBrokers the brokers that are not completely drained, or none if that is unknown
      */
-    public record State(int shardsReady, int shardsTotal, long bytesLeft, List<String> reasons) {
+    public record State(
+            int shardsReady,
+            int shardsTotal,
+            long bytesLeft,
+            List<String> reasons,
+            boolean isServing,
+            List<Integer> neededBrokers) {
         public State {
             reasons = List.copyOf(reasons);
+            neededBrokers = List.copyOf(neededBrokers);
+        }
+
+        /** Creates the state of a broker that knows nothing about other brokers. */
+        public State(int shardsReady, int shardsTotal, long bytesLeft, List<String> reasons) {
+            this(shardsReady, shardsTotal, bytesLeft, reasons, reasons.isEmpty(), List.of());
         }
 
         public boolean isReady() {

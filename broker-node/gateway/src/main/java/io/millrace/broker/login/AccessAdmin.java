@@ -459,13 +459,18 @@ public final class AccessAdmin {
         return access;
     }
 
-    private List<ScramVerifier> verifiers(String user, String password) {
+    /** Throws INVALID_REQUEST if no user can have this password. */
+    public static void checkPassword(String password) {
         if (password.length() < MIN_PASSWORD || password.length() > MAX_PASSWORD) {
             throw invalid("password", "A password must have " + MIN_PASSWORD + " to " + MAX_PASSWORD + " characters.");
         }
         if (TokenText.parse(password) != null) {
             throw invalid("password", "The password has the format of a token. Choose a different password.");
         }
+    }
+
+    private List<ScramVerifier> verifiers(String user, String password) {
+        checkPassword(password);
         return Arrays.stream(ScramVerifier.Mechanism.values())
                 .map(mechanism ->
                         ScramVerifier.of(mechanism, password, PasswordSalt.of(cluster(), user, mechanism), ROUNDS))

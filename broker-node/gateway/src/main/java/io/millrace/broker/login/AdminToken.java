@@ -43,8 +43,9 @@ public final class AdminToken {
      *
      * @param address at which the broker's own machine reaches it
      * @param authorities the file with those that issued the broker's certificate; null: there is none
+     * @param serverName the name to verify in that certificate, or empty for the host of the address
      */
-    public void write(Path dataDirectory, String address, @Nullable Path authorities) {
+    public void write(Path dataDirectory, String address, @Nullable Path authorities, String serverName) {
         Path file = dataDirectory.resolve(FILE);
         Path next = dataDirectory.resolve(FILE + ".new");
         try {
@@ -56,7 +57,8 @@ public final class AdminToken {
             Files.writeString(
                     next,
                     "address=" + address + "\ntoken=" + token.reveal() + "\n"
-                            + (authorities == null ? "" : "authorities=" + authorities.toAbsolutePath() + "\n"),
+                            + (authorities == null ? "" : "authorities=" + authorities.toAbsolutePath() + "\n")
+                            + (serverName.isEmpty() ? "" : "server-name=" + serverName + "\n"),
                     StandardCharsets.UTF_8,
                     StandardOpenOption.CREATE,
                     StandardOpenOption.WRITE);

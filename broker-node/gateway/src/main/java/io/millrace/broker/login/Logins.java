@@ -78,9 +78,9 @@ public final class Logins {
     }
 
     /** Writes the token for the first administrator, or removes that of an earlier start where none is needed. */
-    public void writeLocal(Path dataDirectory, String address, @Nullable Path authorities) {
+    public void writeLocal(Path dataDirectory, String address, @Nullable Path authorities, String serverName) {
         if (isPossible()) {
-            local.write(dataDirectory, address, authorities);
+            local.write(dataDirectory, address, authorities, serverName);
         } else {
             AdminToken.remove(dataDirectory);
         }

@@ -4,22 +4,21 @@ import io.grpc.InsecureServerCredentials;
 import io.grpc.ServerCredentials;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
-import io.millrace.broker.periodic.FailureCauses;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.tls.BrokerUri;
-import io.millrace.tls.LiveSslContext;
+import io.millrace.tls.Identity;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
-import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Date;
 import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
@@ -34,13 +33,14 @@ import org.slf4j.LoggerFactory;
  */
 public final class BrokerTls {
     /** Neither a certificate nor a need for one. */
-    public static final BrokerTls NONE = new BrokerTls(0, SecurityLevel.OPEN, InstantSource.system(), null);
+    public static final BrokerTls NONE = new BrokerTls(0, SecurityLevel.OPEN, InstantSource.system(), null, null);
 
     private static final Logger LOG = LoggerFactory.getLogger(BrokerTls.class);
 
     private final int broker;
     private final InstantSource clock;
-    private final @Nullable TlsFiles files;
+    private final @Nullable ReloadedFiles ownFiles;
+    private final @Nullable ReloadedFiles publicFiles;
     private final PlainRefusals refusals;
     private final PeerTls peers;
     private final RevokedCertificates revoked = new RevokedCertificates();
@@ -52,16 +52,19 @@ public final class BrokerTls {
     private volatile @Nullable Credentials current;
     private volatile SecurityLevel level;
 
-    /** The files in use. Only {@link #refresh} uses this field and the next. */
-    private TlsFiles.@Nullable Content seen;
+    private volatile @Nullable Identity publicIdentity;
 
-    private final FailureCauses reloadFailures = new FailureCauses();
-
-    private BrokerTls(int broker, SecurityLevel level, InstantSource clock, @Nullable TlsFiles files) {
+    private BrokerTls(
+            int broker,
+            SecurityLevel level,
+            InstantSource clock,
+            @Nullable TlsFiles files,
+            @Nullable TlsFiles publicFiles) {
         this.broker = broker;
         this.level = level;
         this.clock = clock;
-        this.files = files;
+        this.ownFiles = files == null ? null : new ReloadedFiles(files);
+        this.publicFiles = publicFiles == null ? null : new ReloadedFiles(publicFiles);
         this.refusals = new PlainRefusals(clock);
         this.peers = new PeerTls(
                 () -> current, () -> this.level.includes(SecurityLevel.BROKERS), refusals, revoked, connections);
@@ -75,22 +78,21 @@ public final class BrokerTls {
      */
     public static BrokerTls open(BrokerConfig config, SecurityLevel level, InstantSource clock) {
         TlsFiles files = TlsFiles.of(config);
-        BrokerTls tls = new BrokerTls(config.cluster().brokerId(), level, clock, files);
+        BrokerTls tls = new BrokerTls(config.cluster().brokerId(), level, clock, files, TlsFiles.ofPublic(config));
         if (files == null) {
             if (level != SecurityLevel.OPEN) {
                 throw refused("the broker is secured, but its certificate "
                         + config.tls().certificate()
                         + " does not exist. To create one, see: millrace cert create --help");
             }
+            if (tls.publicFiles != null) {
+                throw refused("tls.public-certificate is a second certificate, but the first, "
+                        + config.tls().certificate()
+                        + ", does not exist. To use only one, set tls.certificate and tls.key instead");
+            }
             return tls;
         }
-        try {
-            TlsFiles.Content content = files.read();
-            tls.seen = content;
-            tls.current = new Credentials(content, tls.broker, clock.instant(), tls.revoked);
-        } catch (IOException | GeneralSecurityException e) {
-            throw refused("cannot use the certificate " + files.certificate() + ": " + reason(e));
-        }
+        tls.load();
         if (level != SecurityLevel.OPEN && !config.peers().isStandalone() && !tls.peers.isOn()) {
             throw refused("the broker is secured, but the certificate " + files.certificate()
                     + " is not valid for inter-broker connections: it must have the subject alternative name "
@@ -108,10 +110,17 @@ public final class BrokerTls {
         return Faults.failed(ErrorCode.INVALID_CONFIG, "tls.certificate", why);
     }
 
-    private static String reason(Exception e) {
-        return e instanceof java.nio.file.NoSuchFileException missing
-                ? missing.getFile() + " does not exist"
-                : String.valueOf(e.getMessage());
+    /** An expired public certificate does not prevent the start, because brokers and other clients do not depend on it. */
+    private synchronized void load() {
+        Objects.requireNonNull(ownFiles).load("tls.certificate", content -> installOwn(content, false));
+        if (publicFiles != null) {
+            publicFiles.load("tls.public-certificate", content -> installPublic(content.identity()));
+            if (clock.instant().isAfter(publicEnd())) {
+                LOG.warn(
+                        "The certificate {} has expired, so clients will reject it. Renew it.",
+                        publicFiles.files().certificate());
+            }
+        }
     }
 
     /**
@@ -121,35 +130,36 @@ public final class BrokerTls {
      * @param isMember whether there are other brokers: TLS between brokers must then stay on
      */
     public synchronized void refresh(boolean isMember) {
-        if (files == null) {
-            return;
+        if (ownFiles != null) {
+            ownFiles.reload(content -> installOwn(content, isMember && peers.isOn()));
         }
-        try {
-            TlsFiles.Content content = files.read();
-            if (content.equals(seen)) {
-                reloadFailures.succeeded();
-                return;
-            }
-            Credentials next = new Credentials(content, broker, clock.instant(), revoked);
-            if (isMember && peers.isOn() && !next.isForBrokers()) {
-                throw new GeneralSecurityException("inter-broker connections require the subject alternative name "
-                        + BrokerUri.of(broker) + " in the certificate, and a CA certificate in " + files.authorities());
-            }
-            seen = content;
-            current = next;
-            reloadFailures.succeeded();
-            LOG.info("Reloaded the certificate for new connections; it is valid until {}", next.end());
-        } catch (IOException | GeneralSecurityException e) {
-            String why = reason(e);
-            if (reloadFailures.failed(why)) {
-                LOG.warn(
-                        "Failed to reload the certificate {}: {}. The previous certificate remains in use; it is valid"
-                                + " until {}.",
-                        files.certificate(),
-                        why,
-                        credentials().end());
-            }
+        if (publicFiles != null) {
+            publicFiles.reload(content -> {
+                Identity next = content.identity();
+                next.certificate().checkValidity(Date.from(clock.instant()));
+                return installPublic(next);
+            });
         }
+    }
+
+    private Instant installOwn(TlsFiles.Content content, boolean isForBrokers) throws GeneralSecurityException {
+        Credentials next = new Credentials(content, publicIdentity, broker, clock.instant(), revoked);
+        if (isForBrokers && !next.isForBrokers()) {
+            throw new GeneralSecurityException("inter-broker connections require the subject alternative name "
+                    + BrokerUri.of(broker) + " in the certificate, and a CA certificate in " + authorities());
+        }
+        current = next;
+        return next.end();
+    }
+
+    private Instant installPublic(Identity next) throws GeneralSecurityException {
+        if (CertifiedHosts.of(next.certificate()).isEmpty()) {
+            throw new GeneralSecurityException(
+                    "it has no host among its subject alternative names, so no client would get it");
+        }
+        current = new Credentials(Objects.requireNonNull(ownFiles).content(), next, broker, clock.instant(), revoked);
+        publicIdentity = next;
+        return Objects.requireNonNull(publicEnd());
     }
 
     /** Returns whether this broker has a certificate: then its ports accept TLS. */
@@ -191,16 +201,26 @@ public final class BrokerTls {
         return now == null ? null : now.end();
     }
 
+    /** Returns the time at which the public certificate or one of its intermediates expires, or null if there is none. */
+    public @Nullable Instant publicEnd() {
+        return isOn() ? credentials().publicEnd() : null;
+    }
+
+    /** Returns the server name that clients on this machine must use with {@link #authorities}, or an empty one. */
+    public String localServerName() {
+        return isOn() ? credentials().localServerName() : "";
+    }
+
     /** Returns the file with the authorities that clients on this machine can trust; null: there is none. */
     public @Nullable Path authorities() {
-        return files == null ? null : files.authorities();
+        return ownFiles == null ? null : ownFiles.files().authorities();
     }
 
     /** Returns the credentials of the gRPC port for clients. */
     public ServerCredentials grpc() {
         return isOn()
                 ? EitherWay.credentials(
-                        new LiveSslContext(() -> credentials().grpc()),
+                        handler -> credentials().forClient(ports -> handler.apply(ports.grpc())),
                         () -> refusal(refusals::nextGrpc),
                         plain,
                         connections)
@@ -219,7 +239,7 @@ public final class BrokerTls {
     public void accept(Channel connection) {
         boolean isLocal = connection.remoteAddress() instanceof InetSocketAddress from
                 && from.getAddress().isLoopbackAddress();
-        accept(connection, Credentials::loginStreams, () -> {
+        accept(connection, Credentials.ClientPorts::others, () -> {
             if (isLocal && isRequired()) {
                 return null;
             }
@@ -230,18 +250,18 @@ public final class BrokerTls {
 
     /** Does the same for the HTTP port: it also accepts plain text, and requests no certificate. */
     public void acceptEither(Channel connection) {
-        accept(connection, Credentials::streams, () -> null);
+        accept(connection, Credentials.ClientPorts::http, () -> null);
     }
 
     private void accept(
             Channel connection,
-            Function<Credentials, SslContext> context,
+            Function<Credentials.ClientPorts, SslContext> context,
             Supplier<@Nullable ChannelHandler> withoutTls) {
         if (isOn()) {
             connection
                     .pipeline()
                     .addLast(new FirstByte(isTls -> isTls
-                            ? BulkEncryption.handler(context.apply(credentials()), connection)
+                            ? credentials().forClient(ports -> BulkEncryption.handler(context.apply(ports), connection))
                             : withoutTls.get()));
         }
     }

@@ -5,10 +5,12 @@ import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
+import io.millrace.tls.LiveSslContext;
 import io.netty.channel.ChannelHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.util.AsciiString;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,20 +19,28 @@ import org.jspecify.annotations.Nullable;
  * internal classes of gRPC's server, and {@code EitherWayTest} shows whether they still fit.
  */
 final class EitherWay implements InternalProtocolNegotiator.ProtocolNegotiator {
-    private final InternalProtocolNegotiator.ProtocolNegotiator tls;
+    private static final AsciiString SCHEME = AsciiString.of("https");
+
+    private final Contexts contexts;
     private final InternalProtocolNegotiator.ProtocolNegotiator plain = InternalProtocolNegotiators.serverPlaintext();
     private final Supplier<@Nullable ChannelHandler> refusal;
     private final LongAdder plainCount;
     private final CertifiedConnections connections;
 
+    /** Selects the context of a new connection. */
+    interface Contexts {
+        /** Returns a handler that is, or later becomes, the result of {@code handler} for that context. */
+        ChannelHandler select(Function<SslContext, ChannelHandler> handler);
+    }
+
     private EitherWay(
-            SslContext context,
+            Contexts contexts,
             Supplier<@Nullable ChannelHandler> refusal,
             LongAdder plainCount,
             CertifiedConnections connections) {
         this.plainCount = plainCount;
         this.connections = connections;
-        this.tls = InternalProtocolNegotiators.serverTls(context);
+        this.contexts = contexts;
         this.refusal = refusal;
     }
 
@@ -42,23 +52,25 @@ final class EitherWay implements InternalProtocolNegotiator.ProtocolNegotiator {
      * @param connections gets every connection
      */
     static ServerCredentials credentials(
-            SslContext context,
+            Contexts contexts,
             Supplier<@Nullable ChannelHandler> refusal,
             LongAdder plainCount,
             CertifiedConnections connections) {
-        return InternalNettyServerCredentials.create(new EitherWay(context, refusal, plainCount, connections));
+        return InternalNettyServerCredentials.create(new EitherWay(contexts, refusal, plainCount, connections));
     }
 
     @Override
     public AsciiString scheme() {
-        return tls.scheme();
+        return SCHEME;
     }
 
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler connection) {
         return connections.adding(new FirstByte(isTls -> {
             if (isTls) {
-                return BulkEncryption.after(tls.newHandler(connection));
+                return contexts.select(context ->
+                        BulkEncryption.after(InternalProtocolNegotiators.serverTls(new LiveSslContext(() -> context))
+                                .newHandler(connection)));
             }
             plainCount.increment();
             ChannelHandler refused = refusal.get();
@@ -68,7 +80,6 @@ final class EitherWay implements InternalProtocolNegotiator.ProtocolNegotiator {
 
     @Override
     public void close() {
-        tls.close();
         plain.close();
     }
 }

@@ -127,7 +127,7 @@ public final class PeerTls implements Wire {
     public ServerCredentials server() {
         return isOn()
                 ? EitherWay.credentials(
-                        new LiveSslContext(() -> credentials().brokers()),
+                        handler -> handler.apply(credentials().brokers()),
                         () -> isRequired() ? refusals.nextGrpc() : null,
                         plain,
                         connections)

@@ -74,6 +74,14 @@ record TlsFiles(
                         : find(config, config.tls().clientAuthorities()));
     }
 
+    /** Returns the files of the public certificate, or null if none is configured. */
+    static @Nullable TlsFiles ofPublic(BrokerConfig config) {
+        BrokerConfig.Tls tls = config.tls();
+        return tls.publicCertificate().isEmpty()
+                ? null
+                : new TlsFiles(find(config, tls.publicCertificate()), find(config, tls.publicKey()), null, null);
+    }
+
     private static Path find(BrokerConfig config, String file) {
         Path folder = config.tls().folder();
         Path beside = folder == null ? null : folder.resolve(file);
@@ -82,11 +90,21 @@ record TlsFiles(
                 : config.dataDirectory().resolve(file);
     }
 
-    /** @throws IOException if a file cannot be read, or if others can read the key */
+    /**
+     * Reads one version of the files. Kubernetes replaces all files of a Secret at once, which may be between two of them.
+     *
+     * @throws IOException if a file cannot be read, or if others can read the key
+     */
     Content read() throws IOException {
+        Content first = readEach();
+        return first.equals(readEach()) ? first : readEach();
+    }
+
+    private Content readEach() throws IOException {
         PosixFileAttributeView view = Files.getFileAttributeView(key, PosixFileAttributeView.class);
         if (view != null && view.readAttributes().permissions().contains(PosixFilePermission.OTHERS_READ)) {
-            throw new IOException(key + " is readable by all users of this machine. Run: chmod o-rwx " + key);
+            throw new IOException(key + " is readable by all users of this machine. Run: chmod o-rwx " + key
+                    + " (for a Secret of Kubernetes, set defaultMode: 0440)");
         }
         return new Content(
                 ByteBuffer.wrap(Files.readAllBytes(certificate)),

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * brokers are members of a cluster, and joins them.
  *
  * <p>That all seeds are new does not prove that no cluster exists: other brokers may have its data. So no cluster is
- * formed while one of its voters objects; see {@link Rejoining}.
+ * formed while one of its voters objects; see {@link Rejoining} and {@link Contacts}.
  *
  * <p>If one seed has the data of a standalone broker, that seed decides instead. It is the only voter, and the others join.
  */
@@ -62,7 +62,7 @@ public final class Forming {
 
     /**
      * @param self a broker that is in no cluster yet
-     * @param answers one for each seed
+     * @param answers one for each seed, and for each contact that belongs to a cluster
      * @param newCluster the id of a cluster that this broker may form
      */
     public static Decision decide(Member self, Map<Address, Answer> answers, UUID newCluster) {

@@ -36,6 +36,7 @@ public record BrokerConfig(
         Kafka kafka,
         Amqp amqp,
         Tls tls,
+        Administrator administrator,
         Oidc oidc,
         Audit audit,
         Duration stopGrace,
@@ -147,6 +148,7 @@ public record BrokerConfig(
      *
      * @param folder of the configuration file; null: there is none
      * @param clientAuthorities empty: no user logs in with a certificate
+     * @param publicCertificate empty if all clients get the broker's own certificate
      */
     public record Tls(
             Security security,
@@ -154,7 +156,23 @@ public record BrokerConfig(
             String certificate,
             String key,
             String authorities,
-            String clientAuthorities) {}
+            String clientAuthorities,
+            String publicCertificate,
+            String publicKey) {
+        public Tls {
+            if (publicCertificate.isEmpty() != publicKey.isEmpty()) {
+                throw Settings.TLS_PUBLIC_CERTIFICATE.refused(
+                        "must be set together with " + Settings.TLS_PUBLIC_KEY.key());
+            }
+        }
+    }
+
+    /**
+     * The first user of a secured cluster.
+     *
+     * @param passwordFile null if the operator creates the first user
+     */
+    public record Administrator(String user, @Nullable Path passwordFile) {}
 
     /**
      * The identity provider whose tokens are logins.
@@ -229,12 +247,14 @@ public record BrokerConfig(
      * How this broker is a member of a cluster.
      *
      * @param seeds empty: the broker is standalone, and the other values have no effect
+     * @param contacts further brokers that may know of an existing cluster
      * @param isJoinOnly whether the broker must never form a cluster
      * @param formDelay how long the broker listens for members of an existing cluster before it agrees to form one
      * @param advertisedHost empty: derived from {@code host}
      */
     public record Peers(
             List<Address> seeds,
+            List<Address> contacts,
             boolean isJoinOnly,
             Duration formDelay,
             String host,
@@ -244,12 +264,17 @@ public record BrokerConfig(
             int payloadPort) {
         public Peers {
             seeds = List.copyOf(seeds);
+            contacts = List.copyOf(contacts);
             Settings.FORM_DELAY.check(formDelay);
             Settings.CLUSTER_PORT.check(clusterPort);
             Settings.RAFT_PORT.check(raftPort);
             Settings.PAYLOAD_PORT.check(payloadPort);
             if (Set.copyOf(seeds).size() != seeds.size()) {
                 throw Settings.SEEDS.refused("lists a broker twice");
+            }
+            if (!contacts.isEmpty() && seeds.isEmpty()) {
+                throw Settings.CONTACTS.refused(
+                        "is set, but cluster.seeds is empty. Set cluster.seeds, or remove the setting for a standalone broker");
             }
             if (isJoinOnly && seeds.isEmpty()) {
                 throw Settings.JOIN_ONLY.refused(

@@ -201,8 +201,8 @@ public final class ConfigLoader {
                         value(Settings.BACKUP_INTERVAL),
                         value(Settings.BACKUP_RETENTION),
                         value(Settings.BACKUP_VERIFY_INTERVAL)),
-                value(Settings.MIRROR_SOURCES).isEmpty() ? null : absolute(value(Settings.MIRROR_SOURCES)),
-                value(Settings.DEFINITIONS_FILE).isEmpty() ? null : absolute(value(Settings.DEFINITIONS_FILE)),
+                optionalPath(Settings.MIRROR_SOURCES),
+                optionalPath(Settings.DEFINITIONS_FILE),
                 new BrokerConfig.Limits(
                         Math.toIntExact(value(Settings.MAX_BATCH_BYTES)),
                         Math.toIntExact(valueOrComputed(Settings.AMQP_MAX_MESSAGE_BYTES, automaticAmqpBodyBytes())),
@@ -236,7 +236,10 @@ public final class ConfigLoader {
                         value(Settings.TLS_CERTIFICATE),
                         value(Settings.TLS_KEY),
                         value(Settings.TLS_AUTHORITIES),
-                        value(Settings.TLS_CLIENT_AUTHORITIES)),
+                        value(Settings.TLS_CLIENT_AUTHORITIES),
+                        value(Settings.TLS_PUBLIC_CERTIFICATE),
+                        value(Settings.TLS_PUBLIC_KEY)),
+                new BrokerConfig.Administrator(value(Settings.ADMIN_USER), optionalPath(Settings.ADMIN_PASSWORD_FILE)),
                 oidc(),
                 new BrokerConfig.Audit(value(Settings.AUDIT_FILE), value(Settings.AUDIT_FILE_BYTES)),
                 value(Settings.STOP_GRACE),
@@ -398,16 +401,23 @@ public final class ConfigLoader {
                 .toList();
     }
 
-    private BrokerConfig.Peers peers() {
-        List<Address> seeds;
+    private @Nullable Path optionalPath(Setting<String> setting) {
+        return value(setting).isEmpty() ? null : absolute(value(setting));
+    }
+
+    private List<Address> addresses(Setting<String> setting) {
         try {
-            seeds = Address.parseList(value(Settings.SEEDS));
+            return Address.parseList(value(setting));
         } catch (IllegalArgumentException e) {
-            throw Settings.SEEDS.refused(String.valueOf(e.getMessage()));
+            throw setting.refused(String.valueOf(e.getMessage()));
         }
+    }
+
+    private BrokerConfig.Peers peers() {
         String host = value(Settings.CLUSTER_HOST);
         return new BrokerConfig.Peers(
-                seeds,
+                addresses(Settings.SEEDS),
+                addresses(Settings.CONTACTS),
                 value(Settings.JOIN_ONLY),
                 value(Settings.FORM_DELAY),
                 host.isEmpty() ? value(Settings.LISTEN_HOST) : host,

@@ -58,6 +58,12 @@ public final class Settings {
             "cluster.seeds",
             "",
             "Comma-separated list of seed brokers, as host:port. Use each broker's cluster.port. To create a cluster, list all 1, 3 or 5 initial brokers, and use the same list on each. To join an existing cluster, list some of its running brokers. If empty, the broker is standalone.");
+    public static final Setting<String> CONTACTS = Setting.text(
+            "cluster.contacts",
+            "",
+            "Comma-separated list of the brokers that are not seeds, as host:port. A broker with an empty data directory"
+                    + " joins the cluster of any of them, and forms a new cluster only after all have responded that they are"
+                    + " in none. Requires cluster.seeds.");
     public static final Setting<Boolean> JOIN_ONLY = Setting.bool(
             "cluster.join-only",
             "false",
@@ -417,6 +423,22 @@ public final class Settings {
             "",
             "PEM file with the CA certificates that issue client certificates. The common name (CN) of a"
                     + " client certificate is the user name. If empty, authentication with client certificates is disabled.");
+    public static final Setting<String> TLS_PUBLIC_CERTIFICATE = Setting.text(
+            "tls.public-certificate",
+            "",
+            "PEM file with a second certificate and its intermediates, for example from a public CA. The client ports"
+                    + " present it to clients that connect by one of its names. It is found and reloaded like tls.certificate.");
+    public static final Setting<String> TLS_PUBLIC_KEY = Setting.text(
+            "tls.public-key",
+            "",
+            "PEM file with the unencrypted private key for tls.public-certificate. The file must not be readable by other users.");
+    public static final Setting<String> ADMIN_USER =
+            Setting.text("admin.user", "admin", "Name of the first administrator; see admin.password-file.");
+    public static final Setting<String> ADMIN_PASSWORD_FILE = Setting.text(
+            "admin.password-file",
+            "",
+            "File with the password of the first administrator. If a secured cluster has no users, the broker creates"
+                    + " admin.user before it is ready. Otherwise the file is not read.");
     public static final Setting<String> OIDC_ISSUER = Setting.text(
             "oidc.issuer",
             "",
@@ -610,6 +632,7 @@ public final class Settings {
             BROKER_ID,
             RACK,
             SEEDS,
+            CONTACTS,
             JOIN_ONLY,
             FORM_DELAY,
             CLUSTER_HOST,
@@ -692,6 +715,10 @@ public final class Settings {
             TLS_KEY,
             TLS_AUTHORITIES,
             TLS_CLIENT_AUTHORITIES,
+            TLS_PUBLIC_CERTIFICATE,
+            TLS_PUBLIC_KEY,
+            ADMIN_USER,
+            ADMIN_PASSWORD_FILE,
             OIDC_ISSUER,
             OIDC_AUDIENCE,
             OIDC_KEYS,

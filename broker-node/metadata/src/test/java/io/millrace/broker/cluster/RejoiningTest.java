@@ -145,4 +145,20 @@ final class RejoiningTest {
                 IntStream.range(2, 100).mapToObj(id -> caller(FORMER, id)).toArray(Caller[]::new);
         assertThat(called(EMPTY, many).addresses()).containsExactly(address(2), address(3), address(4), address(5));
     }
+
+    @Test
+    void aSeedAgreesToFormOnlyIfEveryContactIsInNoCluster() {
+        Contacts fresh = new Contacts(Map.of(address(2), new Answer.Told(EMPTY)));
+        assertThat(fresh.objection()).isNull();
+        assertThat(fresh.addMembersTo(Map.of())).as("a contact is no founder").isEmpty();
+        assertThat(new Contacts(Map.of(address(2), new Answer.Silent("down"))).objection())
+                .contains("host-2:7072", "cluster.contacts");
+    }
+
+    @Test
+    void aSeedJoinsTheClusterOfAContactThatHasNotCalled() {
+        Map<Address, Answer> answers =
+                new Contacts(answerOf(2, FORMER)).addMembersTo(Map.of(address(1), new Answer.Told(EMPTY)));
+        assertThat(Forming.decide(EMPTY, answers, OTHER)).isEqualTo(new Decision.Join(formation(FORMER)));
+    }
 }

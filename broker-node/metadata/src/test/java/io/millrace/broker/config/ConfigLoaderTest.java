@@ -33,7 +33,7 @@ final class ConfigLoaderTest {
                         7071,
                         new BrokerConfig.Cluster(null, 1, ""),
                         new BrokerConfig.Peers(
-                                List.of(), false, Duration.ofSeconds(3), "127.0.0.1", "", 7072, 7073, 7074),
+                                List.of(), List.of(), false, Duration.ofSeconds(3), "127.0.0.1", "", 7072, 7073, 7074),
                         new BrokerConfig.Copies(
                                 Duration.ofSeconds(15), false, 200_000, 2L << 30, 64L << 20, Duration.ofMinutes(5), 80),
                         new BrokerConfig.Storage(
@@ -76,7 +76,9 @@ final class ConfigLoaderTest {
                                 Duration.ZERO,
                                 Duration.ofDays(1),
                                 64L << 20),
-                        new BrokerConfig.Tls(Security.AUTO, null, "tls/broker.pem", "tls/broker.key", "tls/ca.pem", ""),
+                        new BrokerConfig.Tls(
+                                Security.AUTO, null, "tls/broker.pem", "tls/broker.key", "tls/ca.pem", "", "", ""),
+                        new BrokerConfig.Administrator("admin", null),
                         BrokerConfig.Oidc.NONE,
                         new BrokerConfig.Audit("", 100L << 20),
                         Duration.ofSeconds(10),

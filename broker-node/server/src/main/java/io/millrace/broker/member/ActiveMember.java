@@ -37,8 +37,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -145,14 +147,21 @@ public final class ActiveMember implements AutoCloseable {
     private void queryLeaders() {
         Set<Integer> shards = new HashSet<>(view.image().shards().keySet());
         shards.addAll(own.shards().ids());
-        Set<Integer> brokers = shards.stream()
-                .map(membership.leaders()::broker)
-                .filter(broker -> broker != LeaderTable.UNKNOWN)
-                .collect(Collectors.toSet());
+        Set<Integer> brokers = shards.stream().flatMap(this::possibleLeaders).collect(Collectors.toSet());
         Map<Integer, ReplicaState> leaders =
                 BrokerStatus.leaders(inspector.statusesOf(brokers).values());
         reports.update(leaders, shards);
         catchUp.observe(leaders);
+    }
+
+    /** A shard may have a leader that this broker's replica does not know. */
+    private Stream<Integer> possibleLeaders(int shard) {
+        int leader = membership.leaders().broker(shard);
+        return leader == LeaderTable.UNKNOWN
+                ? Stream.ofNullable(view.image().shards().get(shard))
+                        .flatMap(entry -> entry.replicas().stream())
+                        .filter(membership::isConnected)
+                : Stream.of(leader);
     }
 
     private void sampleDisk() {
@@ -306,12 +315,31 @@ public final class ActiveMember implements AutoCloseable {
 
     /** Returns why this broker is not ready; empty: it is ready. */
     public List<String> reasons() {
+        return reasons(shard -> false);
+    }
+
+    /**
+     * Whether this broker is ready, apart from shards that no broker leads. A broker that is cut off has no available
+     * shard, and one that has restarted has not caught up, so neither counts as serving.
+     */
+    public boolean isServing() {
+        boolean hasAvailableShard =
+                own.shards().ids().stream().anyMatch(shard -> isReady(shard) && reports.isLed(shard));
+        return reasons(shard -> hasAvailableShard && !reports.isLed(shard)).isEmpty();
+    }
+
+    /** Returns the brokers that are not completely drained, or none if that is unknown. */
+    public List<Integer> neededBrokers() {
+        return isCurrent() ? reports.neededBrokers(view.image()) : List.of();
+    }
+
+    private List<String> reasons(IntPredicate mayLackLeader) {
         List<String> reasons = new ArrayList<>();
         if (!isRegistered()) {
             reasons.add("the broker is not registered yet");
         }
         ClusterImage image = view.image();
-        if (!follower.isCurrent()) {
+        if (!follower.isCurrent() && !mayLackLeader.test(ShardEntry.METADATA_SHARD)) {
             reasons.add("the metadata is not in sync with its leader");
         }
         List<Integer> lagging = reports.unreadyShards(
@@ -324,6 +352,9 @@ public final class ActiveMember implements AutoCloseable {
                     && !entry.replicas().contains(membership.self().broker());
             if (ShardChanges.wasRemoved(image, shard) || isCreating(entry) || isLeaving) {
                 continue; // no client needs it
+            }
+            if (mayLackLeader.test(shard) && catchUp.isDone(shard)) {
+                continue;
             }
             if (membership.leaders().broker(shard) == LeaderTable.UNKNOWN) {
                 reasons.add("shard/" + shard + " has no known leader");

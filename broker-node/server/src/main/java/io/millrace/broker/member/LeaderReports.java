@@ -1,11 +1,14 @@
 package io.millrace.broker.member;
 
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.replication.ReplicaLag;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -14,11 +17,35 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class LeaderReports {
     private final Map<Integer, ReplicaState> byShard = new ConcurrentHashMap<>();
+    private volatile Map<Integer, ReplicaState> latest = Map.of();
 
     /** Stores new reports, and forgets those of shards that no longer exist. */
     void update(Map<Integer, ReplicaState> reports, Set<Integer> shards) {
         byShard.putAll(reports);
         byShard.keySet().retainAll(shards);
+        latest = Map.copyOf(reports);
+    }
+
+    /** Whether a leader of the shard responded to the last query. */
+    boolean isLed(int shard) {
+        return latest.containsKey(shard);
+    }
+
+    /**
+     * Returns the brokers that have or may get a replica, in order, or none if a leader cannot tell. The metadata
+     * alone does not tell, because a replica remains a member of its shard until its move is complete.
+     */
+    List<Integer> neededBrokers(ClusterImage image) {
+        Map<Integer, ReplicaState> leaders = latest;
+        Set<Integer> needed = new TreeSet<>(image.brokersInUse());
+        for (ShardEntry shard : image.shards().values()) {
+            ReplicaState leader = leaders.get(shard.id());
+            if (leader == null || leader.changing()) {
+                return List.of();
+            }
+            leader.members().forEach(member -> needed.add(member.seat().brokerId()));
+        }
+        return List.copyOf(needed);
     }
 
     boolean isOutOfSync(int shard, int broker) {

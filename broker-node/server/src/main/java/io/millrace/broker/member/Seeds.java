@@ -1,6 +1,7 @@
 package io.millrace.broker.member;
 
 import io.millrace.broker.cluster.Address;
+import io.millrace.broker.cluster.Contacts;
 import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.Forming;
 import io.millrace.broker.cluster.Member;
@@ -51,10 +52,12 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos, Runnable o
         while (true) {
             // The clock is read first, so that every call within the delay is among the callers.
             boolean hasListened = nanos.getAsLong() - listenedNanos >= 0;
+            Contacts contacts = new Contacts(askAll(config.contacts()));
             Rejoining rejoining = new Rejoining(server.self(), server.callers().all());
-            Member self = server.self().withObjection(rejoining.objection(config.isJoinOnly(), hasListened));
+            String objection = rejoining.objection(config.isJoinOnly(), hasListened);
+            Member self = server.self().withObjection(objection == null ? contacts.objection() : objection);
             server.introduce(self);
-            Forming.Decision decision = Forming.decide(self, askAll(self.seeds()), newCluster);
+            Forming.Decision decision = Forming.decide(self, contacts.addMembersTo(askAll(self.seeds())), newCluster);
             if (decision instanceof Forming.Decision.Wait
                     && !rejoining.callers().isEmpty()) {
                 decision = rejoining.decide(askAll(rejoining.addresses()));

@@ -85,6 +85,12 @@ public final class BrokerMetrics {
                 "millrace.certificate.expires.seconds",
                 "Time until the broker's certificate or one of its CA certificates expires",
                 () -> Duration.between(time.instant(), tls.end()).toSeconds());
+        if (tls.publicEnd() != null) {
+            metrics.gauge(
+                    "millrace.public.certificate.expires.seconds",
+                    "Time until tls.public-certificate or one of its intermediates expires",
+                    () -> Duration.between(time.instant(), tls.publicEnd()).toSeconds());
+        }
         metrics.gauge("millrace.plaintext.clients", "Client connections without TLS", tls::plain);
         metrics.gauge(
                 "millrace.plaintext.brokers", "Incoming inter-broker connections without TLS", tls.peers()::plain);
@@ -96,6 +102,10 @@ public final class BrokerMetrics {
     }
 
     public static void core(Metrics metrics, Core core, OwnReplicas own) {
+        metrics.gauge(
+                "millrace.brokers",
+                "Brokers of the cluster that should be running",
+                () -> core.metadata().image().brokersInUse().size());
         DiskSpace space = core.appends().space();
         metrics.gauge(
                 "millrace.disk.usable.bytes", "Free bytes on the file system of the data directory", space::usable);

@@ -285,6 +285,16 @@ final class ClusterMember implements ClusterRole {
         }
 
         @Override
+        public boolean isServing() {
+            return member.isServing();
+        }
+
+        @Override
+        public List<Integer> neededBrokers() {
+            return member.neededBrokers();
+        }
+
+        @Override
         public void register(BrokerEntry entry, Runnable beforeJoin, Consumer<Fault> onRefusal) {
             fencing.whenRefused(onRefusal);
             onWait.run();

@@ -90,6 +90,16 @@ public sealed interface ClusterRole permits Standalone, ClusterMember {
         /** Returns why the broker is not ready, apart from quarantined shards. */
         List<String> unreadyReasons();
 
+        /** Whether the only such reasons are shards that no broker leads, while another shard is available here. */
+        default boolean isServing() {
+            return unreadyReasons().isEmpty();
+        }
+
+        /** Returns the members of the cluster that are not completely drained, or none if that is unknown. */
+        default List<Integer> neededBrokers() {
+            return List.of();
+        }
+
         /**
          * Registers this broker in the metadata. A member waits for a limited time, then continues in the background.
          *

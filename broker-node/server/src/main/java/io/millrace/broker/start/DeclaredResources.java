@@ -5,20 +5,14 @@ import io.millrace.amqp.manage.DeclarationChecks;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ConfigException;
 import io.millrace.broker.config.Settings;
+import io.millrace.broker.login.Logins;
 import io.millrace.broker.manage.DefinitionFile;
 import io.millrace.broker.manage.Definitions;
 import io.millrace.broker.periodic.PeriodicTasks;
-import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -27,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The step that creates the resources of {@code definitions.file}. An invalid file stops the broker before it opens
- * anything. The state of the cluster never does, so that a file which has worked cannot prevent a restart. Thread safe.
+ * The step that creates the {@link FirstAdministrator} and the resources of {@code definitions.file}. Invalid definitions
+ * stop the broker before it opens anything. The state of the cluster never does, so that a file which has worked cannot
+ * prevent a restart. Thread safe.
  */
 public final class DeclaredResources {
     private static final Logger LOG = LoggerFactory.getLogger(DeclaredResources.class);
@@ -43,54 +38,46 @@ public final class DeclaredResources {
 
     private final CompletableFuture<Boolean> released = new CompletableFuture<>();
     private volatile @Nullable DefinitionFile pending;
+    private volatile @Nullable FirstAdministrator administrator;
 
-    private DeclaredResources(@Nullable DefinitionFile file) {
-        pending = file;
+    private DeclaredResources(@Nullable DefinitionFile file, @Nullable FirstAdministrator administrator) {
+        this.pending = file;
+        this.administrator = administrator;
     }
 
-    /** @throws ConfigException if the file is unreadable or invalid */
+    /** @throws ConfigException if the definitions are unreadable or invalid */
     public static DeclaredResources read(BrokerConfig config) {
         Path path = config.definitionsFile();
-        if (path == null) {
-            return new DeclaredResources(null);
+        return new DeclaredResources(
+                path == null ? null : parse(new ConfiguredFile(Settings.DEFINITIONS_FILE, path), config),
+                FirstAdministrator.of(config.administrator()));
+    }
+
+    private static DefinitionFile parse(ConfiguredFile file, BrokerConfig config) {
+        byte[] bytes = file.read(MAX_BYTES + 1);
+        if (bytes.length > MAX_BYTES) {
+            throw file.refused("The file is larger than " + (MAX_BYTES >> 20)
+                    + " MiB. Import parts of it with 'millrace definitions import'.");
+        }
+        if (ARCHIVE_MARKS.stream().anyMatch(ByteString.copyFrom(bytes)::startsWith)) {
+            throw file.refused("The file is compressed. Decompress it.");
         }
         try {
-            return new DeclaredResources(DefinitionFile.parseStrictly(
-                    content(path), new DeclarationChecks(), config.limits().maxBatchBytes()));
+            return DefinitionFile.parseStrictly(
+                    bytes, new DeclarationChecks(), config.limits().maxBatchBytes());
         } catch (FaultException e) {
-            throw refused(path, e.fault().message());
+            throw file.refused(e.fault().message());
         }
     }
 
-    private static byte[] content(Path path) {
-        try (InputStream in = Files.newInputStream(path)) {
-            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-            if (bytes.length > MAX_BYTES) {
-                throw refused(
-                        path,
-                        "The file is larger than " + (MAX_BYTES >> 20)
-                                + " MiB. Import parts of it with 'millrace definitions import'.");
-            }
-            if (ARCHIVE_MARKS.stream().anyMatch(ByteString.copyFrom(bytes)::startsWith)) {
-                throw refused(path, "The file is compressed. Decompress it.");
-            }
-            return bytes;
-        } catch (NoSuchFileException e) {
-            throw refused(path, "The file does not exist.");
-        } catch (AccessDeniedException e) {
-            throw refused(path, "The broker's user has no permission to read the file.");
-        } catch (IOException e) {
-            throw refused(path, "Cannot read the file: " + e.getMessage());
-        }
+    private boolean isApplied() {
+        return pending == null && administrator == null;
     }
 
-    private static ConfigException refused(Path path, String cause) {
-        return new ConfigException(
-                ErrorCode.INVALID_CONFIG, Settings.DEFINITIONS_FILE.key() + ": " + path + ": " + cause);
-    }
-
-    boolean isApplied() {
-        return pending == null;
+    List<String> unreadyReasons() {
+        return isApplied()
+                ? List.of()
+                : List.of((administrator == null ? "definitions.file" : "admin.password-file") + " is not applied yet");
     }
 
     /** Whether Kafka's and RabbitMQ's clients may connect. Before, they could create a declared name with other values. */
@@ -98,19 +85,23 @@ public final class DeclaredResources {
         return isApplied() || released.isDone();
     }
 
-    /** Applies the file, and repeats that until it succeeds. A registered broker waits until it admits clients. */
-    public void apply(Host host, ClusterRole role, ClusterRole.Active active, Definitions definitions) {
+    /** Applies the files, and repeats that until it succeeds. A registered broker waits until it admits clients. */
+    public void apply(Host host, ClusterRole role, ClusterRole.Active active, Logins logins, Definitions definitions) {
         if (isApplied()) {
             return;
         }
         PeriodicTasks tasks = host.newTasks("definitions");
         AtomicLong since = new AtomicLong(host.nanos().getAsLong());
         boolean waits = active.isRegistered();
+        FirstAdministrator first = administrator;
+        if (waits && first != null) {
+            first.check(logins, host.view().image().access());
+        }
         tasks.every("definitions", Duration.ZERO, RETRY_PAUSE, () -> {
             try {
                 if (!waits && !active.isRegistered()) {
                     since.set(host.nanos().getAsLong());
-                } else if (role.isCurrent() && attempt(definitions)) {
+                } else if (role.isCurrent() && attempt(host, logins, definitions)) {
                     tasks.stop();
                 }
             } finally {
@@ -124,16 +115,24 @@ public final class DeclaredResources {
         }
     }
 
-    private boolean attempt(Definitions definitions) {
+    private boolean attempt(Host host, Logins logins, Definitions definitions) {
         try {
-            definitions.createMissing(Objects.requireNonNull(pending));
-            pending = null;
+            FirstAdministrator first = administrator;
+            if (first != null) {
+                first.createIfFirst(logins, host.view().image().access());
+                administrator = null;
+            }
+            DefinitionFile file = pending;
+            if (file != null) {
+                definitions.createMissing(file);
+                pending = null;
+            }
         } catch (FaultException e) {
             if (released.isDone()) {
                 throw e;
             }
             // This is usual while several brokers start at once.
-            LOG.debug("Applying the definitions file again: {}", e.fault().message());
+            LOG.debug("Creating the declared resources again: {}", e.fault().message());
         }
         return isApplied();
     }

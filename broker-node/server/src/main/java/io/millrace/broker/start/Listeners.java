@@ -73,7 +73,8 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 .writeLocal(
                         host.directory().root(),
                         AdminToken.address(listen.host(), grpc.port()),
-                        host.tls().authorities());
+                        host.tls().authorities(),
+                        host.tls().localServerName());
         host.ops()
                 .monitors(call -> core.logins()
                         .isAllowed(
@@ -116,10 +117,12 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
         return listen.advertisedPort() == 0 ? grpc.port() : listen.advertisedPort();
     }
 
-    /** Returns how to log in for the first time; null if the broker requires no login, or has users. */
+    /** Returns how to log in for the first time; null if the broker requires no login, or has or creates a user. */
     public @Nullable String firstLogin(Host host) {
         BrokerConfig config = host.config();
-        return host.tls().isRequired() && host.view().image().access().users().isEmpty()
+        return host.tls().isRequired()
+                        && config.administrator().passwordFile() == null
+                        && host.view().image().access().users().isEmpty()
                 ? FirstLogin.text(
                         config.dataDirectory(),
                         host.tls().authorities(),
@@ -249,11 +252,10 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
     private static Readiness.State readiness(OpenShards shards, ClusterRole.Active active, DeclaredResources declared) {
         List<String> reasons = new ArrayList<>();
         shards.quarantined().forEach((id, why) -> reasons.add("shard/" + id + " is quarantined: " + why));
+        reasons.addAll(declared.unreadyReasons());
+        boolean isServing = reasons.isEmpty() && active.isServing();
         reasons.addAll(active.unreadyReasons());
-        if (!declared.isApplied()) {
-            reasons.add("definitions.file is not applied yet");
-        }
         int ready = (int) shards.ids().stream().filter(active::isReady).count();
-        return new Readiness.State(ready, shards.ids().size(), 0, reasons);
+        return new Readiness.State(ready, shards.ids().size(), 0, reasons, isServing, active.neededBrokers());
     }
 }

@@ -21,9 +21,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -447,5 +450,15 @@ public record ClusterImage(
     public boolean hasShares(Namespace namespace) {
         return !quotas().isEmpty()
                 && SharedLimit.appliesTo(namespace, quotas(), namespaces().all().size());
+    }
+
+    /** Returns the brokers that are active, or that a replica is assigned to. */
+    public Set<Integer> brokersInUse() {
+        return Stream.concat(
+                        brokers().values().stream()
+                                .filter(broker -> broker.state() == BrokerEntry.State.ACTIVE)
+                                .map(BrokerEntry::id),
+                        shards().values().stream().flatMap(shard -> shard.replicas().stream()))
+                .collect(Collectors.toSet());
     }
 }
