@@ -32,8 +32,8 @@ final class LeaderReports {
     }
 
     /**
-     * Returns the brokers that have or may get a replica, in order, or none if a leader cannot tell. The metadata
-     * alone does not tell, because a replica remains a member of its shard until its move is complete.
+     * Returns the brokers that have or may get a replica, in order, or none while a shard has no leader or changes its
+     * members. The metadata alone does not suffice, because a replica remains a member until its move is complete.
      */
     List<Integer> neededBrokers(ClusterImage image) {
         Map<Integer, ReplicaState> leaders = latest;
