@@ -37,7 +37,7 @@ storage:
 settings: {}
 
 # Topics that the brokers create if they are missing: [{name: orders, partitions: 12, config: {retention.millis: 7d}}].
-# A change restarts the brokers, and alters or deletes no topic.
+# A change restarts the brokers, and alters or deletes no topic. Omit topics that a restore or a link is to create.
 topics: []
 # The other sections of a definitions file, such as vhosts, queues and policies; see docs/operate/definitions.md.
 definitions: {}

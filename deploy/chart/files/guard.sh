@@ -19,11 +19,12 @@ address_of() {
     read -r address _ < <(timeout 5 getent ahosts "$1") && echo "$address"
 }
 
-query() { # ID PATH
+# Prints the first line of the response that matches a pattern.
+query() { # ID PATH PATTERN
     local address request
     address=$(address_of "$STATEFUL_SET-$(($1 - 1)).$BROKER_DOMAIN") || { echo "$NO_ADDRESS" && return; }
     request="GET $2 HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
-    timeout 5 bash -c "exec 3<>/dev/tcp/$address/${GUARD_PORT:-7071} && printf '$request' >&3 && grep -m 1 '^{' <&3" 2>/dev/null ||
+    timeout 5 bash -c "exec 3<>/dev/tcp/$address/${GUARD_PORT:-7071} && printf '$request' >&3 && grep -m 1 '$3' <&3" 2>/dev/null ||
         echo "$SILENT"
 }
 
@@ -36,7 +37,7 @@ survey() {
     local id listed last=$KNOWN_PODS pattern='"neededBrokers":\[([0-9,]+)\]'
     answers=() needed=()
     for ((id = 1; id <= last || (${#needed[@]} == 0 && (id <= REPLICAS || id == last + 1)); id++)); do
-        answers[id]=$(query "$id" /readyz)
+        answers[id]=$(query "$id" /readyz '^{')
         [ "${answers[id]}" = "$NO_ADDRESS" ] || last=$((id > last ? id : last))
         [[ ${answers[id]} =~ $pattern ]] || continue
         for listed in ${BASH_REMATCH[1]//,/ }; do
@@ -87,16 +88,13 @@ upgrade_obstacles() {
     fi
 }
 
-# Succeeds if a broker serves clients. It allows a few seconds for an election.
+# Succeeds if a broker serves clients. It allows a few seconds for an election or a lost query.
 is_serving() {
-    local answer
-    for _ in 1 2 3 4 5; do
-        answer=$(query "$1" '/readyz?serving')
-        is_ready "$answer" && return 0
-        [[ $answer == '{'* ]] || return 1
+    local deadline=$((SECONDS + 6))
+    until [[ $(query "$1" '/readyz?serving' ^HTTP) == *' 200 '* ]]; do
+        [ "$SECONDS" -le "$deadline" ] || return 1
         sleep 1
     done
-    return 1
 }
 
 # An uninstallation deletes the headless Service, so this pod has no address, and does not wait.
@@ -137,7 +135,7 @@ case "$1" in
     upgrade)
         await upgrade_obstacles && echo "The change is safe." && exit 0
         echo "Refused: the change could leave a shard without a majority of its replicas."
-        echo "If the change repairs a pod, add --set updateStrategy.type=OnDelete, and then delete that pod."
+        echo "If the change is a repair, add --set updateStrategy.type=OnDelete, and then delete all failing pods together."
         echo "To skip this check, add --no-hooks, or set guard.enabled=false. See docs/operate/kubernetes.md."
         exit 1
         ;;

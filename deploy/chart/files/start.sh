@@ -20,12 +20,12 @@ contacts=""
 for ((other = SEEDS; other < replicas; other++)); do
     contacts+="${contacts:+,}$STATEFUL_SET-$other.$BROKER_DOMAIN:7072"
 done
-[ -z "$contacts" ] || lacks cluster.contacts || settings+=("cluster.contacts=$contacts")
+lacks cluster.contacts || settings+=("cluster.contacts=$contacts")
 
 if [ -n "${CERTIFICATES:-}" ]; then
     # The Secret of a new broker can arrive after its pod. The startup probe limits the wait.
     trap 'exit 0' TERM
-    until [ -s "$CERTIFICATES/$id.pem" ]; do
+    until [[ -s $CERTIFICATES/$id.pem || $* == *' tls.certificate='* ]]; do
         echo "Waiting for the certificate of broker $id. Check that its Secret exists and contains it." >&2
         sleep 5
     done

@@ -3,7 +3,9 @@
 {{- define "millrace.brokerContainer" -}}
 - name: broker
   {{- include "millrace.containerFields" . | nindent 2 }}
-  command: [bash, /etc/millrace/chart/start.sh]
+  {{- /* The script is inline, so that a pod keeps its version. It finds the ConfigMap beside the path in $0. */}}
+  command:
+    {{- list "bash" "-c" (.Files.Get "files/start.sh") "/etc/millrace/chart/start.sh" | toYaml | nindent 4 }}
   args:
     {{- range $settings := list (include "millrace.settings" . | fromYaml) .Values.settings }}
     {{- range $key, $value := include "millrace.strings" $settings | fromYaml }}
@@ -82,7 +84,7 @@ admin.user: {{ quote .Values.admin.user }}
 admin.password-file: /etc/millrace/admin/{{ .Values.admin.key }}
 {{- end }}
 {{- if include "millrace.definitions" . }}
-definitions.file: /etc/millrace/chart/definitions.json
+definitions.file: /etc/millrace/declared/definitions.json
 {{- end }}
 {{- if .Values.mirrorSecret }}
 mirror.sources: /etc/millrace/mirror

@@ -61,6 +61,11 @@ chart:
 tls:
   {{- include "millrace.brokerSecrets" . | nindent 2 }}
 {{- end }}
+{{- if include "millrace.definitions" . }}
+declared:
+  downwardAPI:
+    items: [{path: definitions.json, fieldRef: {apiVersion: v1, fieldPath: "metadata.annotations['millrace.io/definitions']"}}]
+{{- end }}
 {{- with .Values.tls.authorities.configMap }}
 authorities:
   configMap: {name: {{ quote . }}}

@@ -18,8 +18,21 @@
 {{- if or .Values.tls.secret (include "millrace.secretPrefix" .) }}true{{ end }}
 {{- end }}
 
+{{- /* Empty unless clients must authenticate. */ -}}
 {{- define "millrace.isSecured" -}}
-{{- if ne (include "millrace.security" .) "off" }}{{ include "millrace.hasTls" . }}{{ end }}
+{{- if not (has (include "millrace.security" .) (list "off" "brokers")) }}{{ include "millrace.hasTls" . }}{{ end }}
+{{- end }}
+
+{{- /* The security setting of the installed brokers: "none" if they have no certificates, and empty if that is unknown. */ -}}
+{{- define "millrace.installedSecurity" -}}
+{{- with (include "millrace.installed" . | fromJson).spec }}
+  {{- $pod := .template.spec }}{{ $security := "none" }}
+  {{- range $pod.volumes }}{{ if eq .name "tls" }}{{ $security = "auto" }}{{ end }}{{ end }}
+  {{- range (first $pod.containers).args }}
+    {{- if and (ne $security "none") (hasPrefix "security=" .) }}{{ $security = trimPrefix "security=" . }}{{ end }}
+  {{- end }}
+  {{- $security }}
+{{- end }}
 {{- end }}
 
 {{- /* The place of the brokers' CA, in the form of a ServiceMonitor. */ -}}

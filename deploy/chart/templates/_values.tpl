@@ -64,6 +64,11 @@ resources guard.resources podSecurityContext securityContext probes.startup prob
 {{- include "millrace.bytes" (((.Values.resources).limits).memory | default 0) }}
 {{- end }}
 
+{{- /* The seconds of a duration, such as 1h30m. */ -}}
+{{- define "millrace.seconds" -}}
+{{ toDate "2006 MST" "1970 UTC" | dateModify . | unixEpoch }}
+{{- end }}
+
 {{- /* YAML reads off and on without quotes as false and true. */ -}}
 {{- define "millrace.security" -}}
 {{- $text := toString .Values.security | lower }}

@@ -12,8 +12,13 @@ image.tag is a number, and is read as {{ toJson $v.image.tag }}. Quote it to kee
 The setting {{ $key }} overrides that of the chart, on which its pods and Services depend.
 {{- end }}
 {{- $grace := get $v.settings "stop.grace" | default "10s" | toString }}
-{{- if le (int64 $v.terminationGracePeriodSeconds) (toDate "2006 MST" "1970 UTC" | dateModify $grace | unixEpoch | int64) }}
+{{- if le (int64 $v.terminationGracePeriodSeconds) (include "millrace.seconds" $grace | int64) }}
 terminationGracePeriodSeconds does not exceed stop.grace ({{ $grace }}), so a broker can be killed while it stops.
+{{- end }}
+{{- with include "millrace.installedSecurity" . }}
+{{- if has (print . ">" (include "millrace.security" $)) (list "none>brokers" "none>on" "off>on" "on>off" "auto>off") }}
+A broker may not start with this change of security. See "Secure a running cluster" in docs/operate/security.md.
+{{- end }}
 {{- end }}
 {{- if and $isSecured $v.serviceMonitor.enabled (not $v.serviceMonitor.token) }}
 Prometheus cannot scrape a secured cluster without serviceMonitor.token.
@@ -24,6 +29,9 @@ The alerts select the labels of the ServiceMonitor, which is disabled.
 {{- with $v.networkPolicy }}
 {{- if and .enabled (not .scrapers) (not .clients) (or $v.serviceMonitor.enabled $v.console.ingress.enabled) }}
 The network policy blocks Prometheus and Ingress controllers in other namespaces. List them in networkPolicy.scrapers.
+{{- end }}
+{{- if and .enabled (not .clients) (ne $v.service.type "ClusterIP") }}
+The network policy blocks outside clients of the Service. List them in networkPolicy.clients, or use outside.enabled.
 {{- end }}
 {{- end }}
 {{- if and (not $isSecured) (or $v.outside.enabled $v.kafka.outside $v.console.ingress.enabled (ne $v.service.type "ClusterIP")) }}

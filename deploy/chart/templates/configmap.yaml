@@ -10,6 +10,4 @@ data:
   # These two are not in the pod template, because a change must not restart the brokers.
   replicas: {{ quote .Values.replicas }}
   stop-wait-seconds: "{{ if .Values.guard.enabled }}{{ int .Values.guard.stopWaitSeconds }}{{ else }}0{{ end }}"
-  definitions.json: |
-    {{- include "millrace.definitions" . | default "{}" | nindent 4 }}
-  {{- (.Files.Glob "files/*.sh").AsConfig | nindent 2 }}
+  {{- (.Files.Glob "files/guard.sh").AsConfig | nindent 2 }}

@@ -23,6 +23,9 @@
 {{- if and (include "millrace.definitions" .) (get $v.settings "definitions.file") }}
   {{- fail "The setting definitions.file would replace the values topics and definitions. Use only one of them." }}
 {{- end }}
+{{- if gt (include "millrace.definitions" . | len) (mul 128 1024) }}
+  {{- fail "topics and definitions exceed 128 KiB. Mount a file with extraVolumes, and name it in the setting definitions.file." }}
+{{- end }}
 {{- if and $v.rackFromNode (not $v.rackLabel) }}
   {{- fail "rackFromNode requires rackLabel." }}
 {{- end }}
@@ -67,6 +70,9 @@ Or disable security, which gives every client full access: --set security=off
 {{- if and $v.tls.secret (include "millrace.secretPrefix" .) }}
   {{- fail "tls.secret cannot be combined with tls.issuerRef or tls.secretPrefix. Use one source of certificates." }}
 {{- end }}
+{{- if le (include "millrace.seconds" $v.tls.duration | int64) (include "millrace.seconds" $v.tls.renewBefore | int64) }}
+  {{- fail (printf "tls.renewBefore (%s) must be less than tls.duration (%s)." $v.tls.renewBefore $v.tls.duration) }}
+{{- end }}
 
 {{- /* Access. */}}
 {{- if and $v.kafka.outside (ne (len $v.kafka.outside) $replicas) }}
@@ -79,6 +85,16 @@ Or disable security, which gives every client full access: --set security=off
     {{- fail "outside.host must contain {id}, because each broker has a Service with its own address." }}
   {{- end }}
 {{- end }}
+{{- if and $v.outside.enabled (eq $v.outside.type "NodePort") }}
+  {{- $ports := list }}{{ $first := int $v.outside.nodePorts.firstBroker }}
+  {{- if $v.kafka.enabled }}{{ $ports = untilStep $first (add $first $replicas | int) 1 }}{{ end }}
+  {{- range $name, $port := pick $v.outside.nodePorts "grpc" "kafka" "amqp" }}
+    {{- if and $port (has (int $port) $ports) }}
+      {{- fail (printf "outside.nodePorts.%s is %v, which a broker or another protocol uses. Choose another port." $name $port) }}
+    {{- end }}
+    {{- $ports = append $ports (int $port) }}
+  {{- end }}
+{{- end }}
 {{- if and $v.outside.sourceRanges (ne $v.outside.type "LoadBalancer") }}
   {{- fail "outside.sourceRanges requires outside.type=LoadBalancer." }}
 {{- end }}
@@ -87,13 +103,10 @@ Or disable security, which gives every client full access: --set security=off
 {{- end }}
 
 {{- /* Changes of the installed release. */}}
+{{- if and (not $hasTls) (ne $security "off") (has (include "millrace.installedSecurity" .) (list "auto" "brokers" "on")) }}
+  {{- fail "The installed brokers have certificates, and secured brokers cannot start without them. Pass the tls values again, or use --reset-then-reuse-values. If the cluster is not secured, set security=off." }}
+{{- end }}
 {{- with (include "millrace.installed" . | fromJson).spec }}
-  {{- $args := (first .template.spec.containers).args | default list }}
-  {{- range .template.spec.volumes }}
-    {{- if and (eq .name "tls") (not $hasTls) (ne $security "off") (not (has "security=off" $args)) }}
-      {{- fail "The installed brokers have certificates, and secured brokers cannot start without them. Pass the tls values again, or use --reset-then-reuse-values. If the cluster is not secured, set security=off." }}
-    {{- end }}
-  {{- end }}
   {{- $claim := (first .volumeClaimTemplates).spec }}{{ $size := $claim.resources.requests.storage }}
   {{- if ne (include "millrace.bytes" $size) (include "millrace.bytes" $v.storage.size) }}
     {{- fail (printf "storage.size differs from the installed %s, and Kubernetes cannot change it in a StatefulSet. See \"Grow the volumes\" in %s." $size $manual) }}

@@ -18,9 +18,9 @@ spec:
       labels:
         {{- include "millrace.labels" (list . .Values.podLabels) | nindent 8 }}
       annotations:
-        {{- /* A broker reads these two files only at its start. */}}
-        {{- $checksum := print (.Files.Get "files/start.sh") (include "millrace.definitions" .) | sha256sum }}
-        {{- $own := dict "checksum/start" $checksum "kubectl.kubernetes.io/default-container" "broker" }}
+        {{- $own := dict "kubectl.kubernetes.io/default-container" "broker" }}
+        {{- /* In a ConfigMap, invalid definitions would also reach the pods that the rollout has not replaced. */}}
+        {{- with include "millrace.definitions" . }}{{ $_ := set $own "millrace.io/definitions" . }}{{ end }}
         {{- include "millrace.strings" (mergeOverwrite $own .Values.podAnnotations) | nindent 8 }}
     spec:
       {{- include "millrace.podFields" . | nindent 6 }}

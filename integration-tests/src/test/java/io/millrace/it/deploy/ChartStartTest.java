@@ -1,0 +1,82 @@
+package io.millrace.it.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.testing.FullStage;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs the chart's {@code start.sh} with a launcher that prints its arguments. */
+@FullStage
+final class ChartStartTest {
+    private final Shell shell;
+
+    ChartStartTest(@TempDir Path directory) {
+        shell = Lab.host(directory);
+        shell.write("millrace", "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
+        shell.run("chmod +x millrace; cp -r \"$CHECKOUT\"/deploy/{conf,chart/files/start.sh} .; echo 3 >replicas");
+        shell.define("export PATH=\"$WORK:$PATH\" POD_NAME=m-1 STATEFUL_SET=m BROKER_DOMAIN=brokers SEEDS=1");
+    }
+
+    @AfterEach
+    void stop() {
+        shell.close();
+    }
+
+    @Test
+    void seedKnowsTheLaterBrokers() {
+        assertThat(settings("POD_NAME=m-0 bash ./start.sh --set 'amqp.product=two words'"))
+                .containsExactly(
+                        "cluster.broker-id=1",
+                        "cluster.contacts=m-1.brokers:7072,m-2.brokers:7072",
+                        "amqp.product=two words");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"8d24c89, 1", "c6585493, 3", "3ca53bee, 4"})
+    void earlierImageGetsOnlyItsOwnSettings(String release, int known) {
+        shell.run("git -C \"$CHECKOUT\" show " + release + ":deploy/conf/millrace.yaml >conf/millrace.yaml");
+        assertThat(settings("bash ./start.sh --set kafka.port=1 --set amqp.port=2 --set amqp.management-port=3"))
+                .isEqualTo(List.of("cluster.broker-id=2", "kafka.port=1", "amqp.port=2", "amqp.management-port=3")
+                        .subList(0, known));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            OUTSIDE_ADDRESSES="a:1 b:2 c:3"             | b       | 2
+            OUTSIDE_HOST=kafka-{id}                     | kafka-2 | 9093
+            OUTSIDE_HOST=nodes OUTSIDE_FIRST_PORT=30001 | nodes   | 30002
+            """)
+    void brokerAdvertisesItsOwnOutsideAddress(String variables, String host, int port) {
+        assertThat(settings(variables + " bash ./start.sh"))
+                .contains("kafka.outside-advertised-host=" + host, "kafka.outside-advertised-port=" + port);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ca.pem", "2.ca.pem"})
+    void brokerGetsItsCertificateAndRack(String authority) {
+        shell.run("echo zone-a | tee rack 2.pem " + authority);
+        assertThat(settings("CERTIFICATES=. RACK_FILE=rack bash ./start.sh"))
+                .contains(
+                        "tls.certificate=./2.pem",
+                        "tls.key=./2.key",
+                        "tls.authorities=./" + authority,
+                        "cluster.rack=zone-a");
+    }
+
+    @Test
+    void certificateOfASettingIsNotAwaited() {
+        assertThat(settings("CERTIFICATES=. bash ./start.sh --set tls.certificate=own.pem"))
+                .endsWith("tls.certificate=own.pem");
+    }
+
+    private List<String> settings(String script) {
+        return shell.run(script).lines().filter(line -> line.contains("=")).toList();
+    }
+}
