@@ -146,7 +146,7 @@ public final class OpsServer implements AutoCloseable {
                 Readiness.State state = readiness.state();
                 boolean passes = state.isReady()
                         || (state.isServing() && SERVING.matcher(call.target()).find());
-                answer(call, passes ? 200 : 503, JSON, () -> json(state));
+                answer(call, passes ? 200 : 503, JSON, () -> json(state, passes));
             });
         } else if (call.isProbeOnly()) {
             limit.recordProbeOnlyRefusal(call.remote().getAddress());
@@ -231,9 +231,9 @@ public final class OpsServer implements AutoCloseable {
         }
     }
 
-    private static String json(Readiness.State state) {
+    private static String json(Readiness.State state, boolean passes) {
         return jsonObject(json -> {
-            json.writeStringField("status", state.isReady() ? "ready" : "not ready");
+            json.writeStringField("status", passes ? "ready" : "not ready");
             json.writeObjectFieldStart("shards");
             json.writeNumberField("ready", state.shardsReady());
             json.writeNumberField("total", state.shardsTotal());

@@ -81,6 +81,11 @@ final class OpsServerTest {
                     .contains("\"total\":3")
                     .contains("\"bytesLeft\":4096")
                     .contains("no leader \\\"yet\\\"");
+            assertThat(get(server, "/readyz?serving", "GET").statusCode()).isEqualTo(503);
+            state.set(new Readiness.State(2, 3, 0, List.of("shard/2 has no known leader"), true, List.of()));
+            assertThat(get(server, "/readyz", "GET").statusCode()).isEqualTo(503);
+            assertThat(get(server, "/readyz?serving", "GET").body())
+                    .contains("\"status\":\"ready\"", "no known leader");
             state.set(new Readiness.State(3, 3, 0, List.of()));
             assertThat(get(server, "/readyz", "GET").statusCode()).isEqualTo(200);
             readiness.stopping();
