@@ -1,2 +1,0 @@
-# A cluster whose clients need neither TLS nor a login.
-security: off
