@@ -156,6 +156,12 @@ class LauncherTest {
         assertThat(launch(Map.of(), "broker")).contains("-XX:MetaspaceSize=256m");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"broker", "produce"})
+    void shortensTheAddressCachesOfJavaAndGrpc(String command) throws Exception {
+        assertThat(launch(Map.of(), command)).contains("-Dsun.net.inetaddr.ttl=3", "-Dnetworkaddress.cache.ttl=0");
+    }
+
     @Test
     void rejectsAnUnknownProfile() throws Exception {
         assertThat(launch(Map.of("MILLRACE_JVM_PROFILE", "production"), "broker"))

@@ -11,7 +11,6 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.Security;
 import java.time.Duration;
 import java.util.List;
 
@@ -28,9 +27,9 @@ final class PodWorkload {
 
     @SuppressWarnings("CatchAndPrintStackTrace")
     public static void main(String[] args) {
-        // A restarted pod has a new address, and by default Java keeps the old one for 30 seconds.
-        Security.setProperty("networkaddress.cache.ttl", "2");
-        Security.setProperty("networkaddress.cache.negative.ttl", "1");
+        // The manual recommends these options, because a restarted pod has a new address.
+        System.setProperty("sun.net.inetaddr.ttl", "3");
+        System.setProperty("networkaddress.cache.ttl", "0");
         int exitCode = 1;
         try {
             run(args[0], args[1]);
