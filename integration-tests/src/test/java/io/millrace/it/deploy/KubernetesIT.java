@@ -247,6 +247,10 @@ final class KubernetesIT {
             writes.step("Secure a release, step 4", 2, () -> release.follow(heading, 2));
         }
         assertThat(shell.run(readOpenTopic)).isEqualTo(records);
+        assertThat(shell.run("grep ' millrace-[0-9] ' pods.log"))
+                .as("the states of gracefully stopped pods")
+                .contains("Completed")
+                .doesNotContain("Error");
         assertSecured();
         assertIntact();
     }
@@ -273,7 +277,11 @@ final class KubernetesIT {
         assertThat(release.pods("status.containerStatuses[0].restartCount"))
                 .as("restarts")
                 .containsOnly("0");
+        assertThat(shell.run("cat pods.log")).contains("Running").doesNotContain("OOMKilled");
+        assertThat(shell.attempt("grep -E 'HALT|OutOfMemoryError' pods/*.log").output())
+                .isEmpty();
         assertThat(shell.run("cat events.log"))
+                .contains("Started")
                 .doesNotContain("failed liveness probe", "failed startup probe", "FailedPreStopHook");
         shell.run("millrace verify --deep");
     }

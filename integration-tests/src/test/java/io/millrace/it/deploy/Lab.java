@@ -53,7 +53,7 @@ final class Lab {
         require("tools");
         Shell shell = onHost(directory, List.of("unshare", "--net", "--pid", "--mount-proc", "--kill-child"));
         shell.define("export HOME=\"$WORK\" PATH=\"$LAB/tools/bin:$PATH\" no_proxy='*' NO_PROXY='*'");
-        return started(shell, "start-api-server --disable-admission-plugins ServiceAccount");
+        return started(shell, "LAB_ISOLATION=network start-api-server --disable-admission-plugins ServiceAccount");
     }
 
     /**

@@ -19,12 +19,28 @@ final class LabIT {
     @Test
     void aBoxHasNoRouteOutAndCannotChangeTheMachine() {
         try (Shell box = Lab.box(directory)) {
-            assertThat(box.run("ip route")).isEmpty();
+            assertThat(box.run("ip -brief link show up").lines())
+                    .singleElement()
+                    .asString()
+                    .startsWith("lo ");
+            for (String setting : List.of("vm/overcommit_memory", "kernel/panic", "kernel/panic_on_oops")) {
+                assertThat(box.run("stat --file-system --format %T /proc/sys/" + setting))
+                        .as(setting)
+                        .isEqualTo("tmpfs");
+            }
             for (String path : List.of("/proc/sys/vm/swappiness", "/sys/kernel", "$LAB", "$CHECKOUT")) {
                 assertThat(box.run("findmnt --noheadings --output OPTIONS --target \"" + path + "\""))
                         .as(path)
                         .startsWith("ro,");
             }
+        }
+    }
+
+    @Test
+    void anEngineStartsOnlyIfTheBoxAllowsIt() {
+        try (Shell box = Lab.box(directory)) {
+            assertThat(box.run("! LAB_ISOLATION= start-api-server 2>&1")).contains("would change this machine");
+            assertThat(box.run("! LAB_ISOLATION=network start-docker 2>&1")).contains("would change this machine");
         }
     }
 
