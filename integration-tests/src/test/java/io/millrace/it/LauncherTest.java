@@ -223,6 +223,9 @@ class LauncherTest {
         "0::/system.slice/millrace.service, system.slice/millrace.service/memory.max, 1073741824, 512m",
         "4:memory:/docker/abc, memory/memory.limit_in_bytes, 1073741824, 512m",
         "4:memory:/docker/abc, memory/docker/abc/memory.limit_in_bytes, 1073741824, 512m",
+        "0::/a.slice/b.service, a.slice/memory.max, 1073741824, 512m",
+        "4:memory:/, memory/memory.stat, hierarchical_memory_limit 1073741824, 512m",
+        "4:memory:/, memory/memory.stat, hierarchical_memory_limit 68719476736, 1g",
         "0::/, memory.max, max, 1g",
         "0::/, memory.max, 999999999999, 1g",
         "4:memory:/, memory/memory.limit_in_bytes, 9223372036854771712, 1g"
@@ -244,7 +247,10 @@ class LauncherTest {
         limitMemory(1024);
         assertThat(launch(Map.of("MILLRACE_HEAP", "1g"), "broker")).contains("-Xmx1g");
         limitMemory(8192);
-        assertThat(launch(Map.of("MILLRACE_JAVA_OPTS", "-Xmx2g"), "broker")).containsSubsequence("-Xms1g", "-Xmx2g");
+        assertThat(launch(Map.of("MILLRACE_JAVA_OPTS", "-Xmx2g"), "broker")).contains("-Xms2g", "-Xmx2g");
+        limitMemory(512);
+        assertThat(launch(Map.of("MILLRACE_JAVA_OPTS", "-Xms128m"), "broker")).contains("-Xmx256m");
+        assertThat(launch(Map.of("MILLRACE_JAVA_OPTS", "-Xms300m"), "broker")).contains("-Xmx300m");
     }
 
     @ParameterizedTest
@@ -282,15 +288,20 @@ class LauncherTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', 143, 143", "1, 143, 0", "1, 70, 70"})
-    void waitsForAGracefulStopAndReportsItAsRequested(String variable, int ofJava, int expected) throws Exception {
+    @CsvSource({"broker, '', 143, 143", "broker, 1, 143, 0", "broker, 1, 70, 70", "produce, 1, 143, 143"})
+    void waitsForAGracefulStopAndReportsItAsRequested(String command, String variable, int ofJava, int expected)
+            throws Exception {
         script("runtime/bin/java", """
             trap 'echo "stopped after $line"; exit %s' TERM
             read -r line && touch running
             while [ -f running ]; do sleep 0.05; done
             """.formatted(ofJava));
-        Process launcher =
-                start(Map.of("EXIT_ZERO_ON_SIGTERM", variable), "bash", "-c", "exec ./millrace topic <<<input");
+        shell("touch lib/broker.jsa");
+        Process launcher = start(
+                Map.of("EXIT_ZERO_ON_SIGTERM", variable, "MACHINE_CPUS", "2"),
+                "bash",
+                "-c",
+                "exec ./millrace " + command + " <<<input");
         SOON.until(() -> Files.exists(home.resolve("running")));
 
         launcher.toHandle().destroy();
