@@ -38,6 +38,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The role of a broker in a cluster. Thread safe. */
@@ -80,7 +81,10 @@ final class ClusterMember implements ClusterRole {
                         host.tls(),
                         host.nanos(),
                         calls,
-                        () -> host.startReport().waitsFor(config.peers()::seeds)));
+                        () -> host.startReport()
+                                .waitsFor(() -> Stream.concat(
+                                                config.peers().seeds().stream(), config.peers().contacts().stream())
+                                        .toList())));
         host.startReport().waitsFor(List::of);
         Fencing fencing = new Fencing(membership, directory.recovery());
         fencing.check();
