@@ -23,7 +23,8 @@ import picocli.CommandLine;
 class PackagesTest {
     private static final Path DEPLOY = Path.of("..", "deploy");
     private static final Pattern VARIABLE = Pattern.compile("\\bMILLRACE_[A-Z_]+\\b");
-    private static final Pattern SETTING = Pattern.compile("(?<=- |--set )([a-z]+(?:\\.[a-z-]+)+)=");
+    private static final Pattern SETTING = Pattern.compile("(?:^|[(\"])([a-z]+(?:\\.[a-z-]+)+)(?:=|: )");
+    private static final String CONTAINER = "chart/templates/_broker.tpl";
     private static final Pattern OPTION = Pattern.compile("(?<= )--[a-z-]+");
 
     private static Set<String> found(Pattern pattern, int group, String... files) throws IOException {
@@ -51,8 +52,8 @@ class PackagesTest {
                 "docker/compose.yaml",
                 "systemd/environment",
                 "systemd/millrace.service",
-                "chart/templates/statefulset.yaml");
-        variables.remove("MILLRACE_PORT"); // of a comment that says why it must not be there
+                CONTAINER,
+                "chart/files/start.sh");
         // Throws where one is unknown.
         new ConfigLoader(2, 1 << 30)
                 .environment(variables.stream().collect(Collectors.toMap(name -> name, name -> "any")));
@@ -64,13 +65,13 @@ class PackagesTest {
     void theImageSetsTheServiceProfile() throws IOException {
         Pattern profile = Pattern.compile("^ +MILLRACE_JVM_PROFILE=(\\w+)");
         assertThat(found(profile, 1, "docker/Dockerfile")).containsExactly("service");
-        assertThat(found(VARIABLE, 0, "docker/compose.yaml", "chart/templates/statefulset.yaml"))
+        assertThat(found(VARIABLE, 0, "docker/compose.yaml", CONTAINER, "chart/files/start.sh"))
                 .doesNotContain("MILLRACE_JVM_PROFILE");
     }
 
     @Test
     void settingsOfTheChartExist() throws IOException {
-        Set<String> settings = found(SETTING, 1, "chart/templates/statefulset.yaml");
+        Set<String> settings = found(SETTING, 1, CONTAINER, "chart/files/start.sh");
         assertThat(settings)
                 .contains("cluster.seeds", "cluster.advertised-host", "listen.advertised-host", "cluster.broker-id");
         ConfigLoader loader = new ConfigLoader(2, 1 << 30);
@@ -89,8 +90,7 @@ class PackagesTest {
     void portsAreTheDefaults() throws IOException {
         Map<String, List<String>> exposed = Map.of(
                 "docker/Dockerfile", List.of("EXPOSE 7070 7071 7072 7073 7074"),
-                "chart/templates/statefulset.yaml",
-                        List.of("containerPort: 7070", "containerPort: 7071", "containerPort: 7072"));
+                "chart/templates/_ports.tpl", List.of("grpc: 7070", "http: 7071", "cluster: 7072"));
         String defaults = Files.readString(DEPLOY.resolve("conf/millrace.yaml"));
         assertThat(defaults)
                 .contains("#listen.port: 7070\n", "#http.port: 7071\n", "#cluster.port: 7072\n")
