@@ -113,7 +113,8 @@ test_kit_with_boot_4() {
 with_python() {
     local protos="$RELEASE/proto/src/main/protobuf"
     python3 -m venv .venv
-    .venv/bin/pip install -q grpcio grpcio-tools
+    # The shell's own configuration directory would hide the user's package index.
+    env -u XDG_CONFIG_HOME .venv/bin/pip install -q grpcio grpcio-tools
     mkdir app
     .venv/bin/python -m grpc_tools.protoc -I"$protos" --python_out=app --grpc_python_out=app "$protos"/millrace/v1/*.proto
     cp "$RELEASE"/integration-tests/clients/python/{orders,worker}.py app
