@@ -104,7 +104,7 @@ class DeclaredResourcesTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             ``                                                                | 1 | empty
             {~'topics':[~{'name':'a'},]}                                      | 3 | Unexpected character
-            {~'topics':[                                                      | 2 | ends inside
+            {~'topics':[                                                      | 2 | end of input
             {'topics':[],~'topics':[]}                                        | 2 | Duplicate
             {~'topics':{}}                                                    | 2 | array of objects
             {'topics':[{'name':'a'},~{}]}                                     | 2 | 'name' must be
