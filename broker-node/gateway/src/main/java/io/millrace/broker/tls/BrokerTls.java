@@ -155,7 +155,7 @@ public final class BrokerTls {
     private Instant installPublic(Identity next) throws GeneralSecurityException {
         if (CertifiedHosts.of(next.certificate()).isEmpty()) {
             throw new GeneralSecurityException(
-                    "it has no host among its subject alternative names, so no client would get it");
+                    "it has no host among its subject alternative names, so it matches no client connection");
         }
         current = new Credentials(Objects.requireNonNull(ownFiles).content(), next, broker, clock.instant(), revoked);
         publicIdentity = next;

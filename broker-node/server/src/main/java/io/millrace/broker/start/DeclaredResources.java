@@ -132,7 +132,9 @@ public final class DeclaredResources {
                 throw e;
             }
             // This is usual while several brokers start at once.
-            LOG.debug("Creating the declared resources again: {}", e.fault().message());
+            LOG.debug(
+                    "Failed to create the declared resources; will retry: {}",
+                    e.fault().message());
         }
         return isApplied();
     }
