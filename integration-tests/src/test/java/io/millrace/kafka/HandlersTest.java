@@ -7,12 +7,12 @@ import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.ProducerIds;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.ops.Metrics;
@@ -131,7 +131,8 @@ class HandlersTest {
     @SuppressWarnings("NullAway") // Without a leader, no change is sent or applied.
     void aProducerRetriesWhileTheMetadataHasNoLeader() throws Exception {
         PeerClient noPeers = new PeerClient(null, id -> null, BrokerTls.NONE.peers(), System::nanoTime);
-        LeaderClient noLeader = LeaderClient.inCluster(1, new LeaderTable(), noPeers, System::nanoTime);
+        Router noLeader = Router.inCluster(
+                1, new LeaderTable(), noPeers, broker -> true, () -> ClusterImage.EMPTY, System::nanoTime);
         view.producerIds =
                 new ProducerIds(MetadataShard.inCluster(null, null, noLeader, Duration.ofMillis(1), System::nanoTime));
         InitProducerIdRequestData request = new InitProducerIdRequestData().setTransactionalId(null);

@@ -8,11 +8,11 @@ import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.group.ClassicGroups;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.group.KafkaGroupCoordinator;
@@ -157,7 +157,8 @@ class TransactionalCommitTest {
         PeerTransport noPeers = Reflection.newProxy(PeerTransport.class, (proxy, method, arguments) -> {
             throw new AssertionError("There is no other broker");
         });
-        LeaderClient client = LeaderClient.inCluster(SELF, leaders, noPeers, real.nanos());
+        Router client = Router.inCluster(
+                SELF, leaders, noPeers, broker -> true, real.partitions()::image, real.nanos()::getAsLong);
         return new ClassicGroups(
                 real.partitions(),
                 real.groups(),

@@ -2,7 +2,6 @@ package io.millrace.mirror;
 
 import static io.millrace.broker.metadata.image.ShardEntry.METADATA_SHARD;
 
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.Formats;
@@ -56,7 +55,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
 
     public Mirroring {
         services.commands()
-                .leaders()
+                .router()
                 .handlers()
                 .register(
                         PeerServiceGrpc.getVerifyMirrorMethod(), (request, deadline) -> verifyHere(services, request));
@@ -91,8 +90,8 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
 
     public LinkDescription describe(DescribeLinkRequest request) {
         var unused = services.link(request.getName());
-        return leaders()
-                .call(METADATA_SHARD, policy(DESCRIBE_TIMEOUT), PeerServiceGrpc.getDescribeLinkMethod(), request);
+        return router().call(
+                        METADATA_SHARD, policy(DESCRIBE_TIMEOUT), PeerServiceGrpc.getDescribeLinkMethod(), request);
     }
 
     /** Changes the fields that the request sets. */
@@ -134,8 +133,8 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
     /** Makes one attempt to promote topics. */
     public PromoteTopicsResponse promote(PromoteTopicsRequest request) {
         var unused = services.link(request.getLink());
-        return leaders()
-                .call(METADATA_SHARD, policy(PROMOTE_TIMEOUT), PeerServiceGrpc.getPromoteTopicsMethod(), request);
+        return router().call(
+                        METADATA_SHARD, policy(PROMOTE_TIMEOUT), PeerServiceGrpc.getPromoteTopicsMethod(), request);
     }
 
     /** Makes topics writable without contacting the source. */
@@ -151,8 +150,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
         FailoverWarningsRequest request =
                 FailoverWarningsRequest.newBuilder().setLink(link).build();
         try {
-            return leaders()
-                    .call(
+            return router().call(
                             METADATA_SHARD,
                             policy(DESCRIBE_TIMEOUT),
                             PeerServiceGrpc.getFailoverWarningsMethod(),
@@ -170,8 +168,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
         long deadline = services.nanos().getAsLong() + VERIFY_TIMEOUT.toNanos();
         return router.run(deadline, image -> {
             Route route = new Route(Partitions.shardOf(image, id), image);
-            return leaders()
-                    .call(
+            return router().call(
                             route.shard(),
                             router.policy(route, deadline),
                             PeerServiceGrpc.getVerifyMirrorMethod(),
@@ -184,7 +181,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
         Topic topic = services.topic(link.name(), request.getTopic());
         Place place = services.topics().partitions().place(topic, request.getPartition());
         try (MirrorSource source = services.open(link.name(), link.source())) {
-            Retry retry = services.commands().leaders().retry(place.shard().id());
+            Retry retry = services.commands().router().retry(place.shard().id());
             long deadlineNanos = services.nanos().getAsLong() + SOURCE_ELECTION.toNanos();
             while (true) {
                 try {
@@ -200,12 +197,12 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
         }
     }
 
-    private LeaderClient leaders() {
-        return services.commands().leaders();
+    private Router router() {
+        return services.commands().router();
     }
 
     private RetryPolicy policy(Duration timeout) {
-        return leaders().failover(services.nanos().getAsLong() + timeout.toNanos());
+        return router().failover(services.nanos().getAsLong() + timeout.toNanos());
     }
 
     private static void throwIf(@Nullable Fault fault) {

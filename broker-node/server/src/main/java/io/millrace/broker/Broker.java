@@ -76,7 +76,7 @@ public final class Broker implements RunningBroker {
         BackgroundWork.start(host, role, core);
         tiering.whenRegistered().run();
         mirrors.whenRegistered().run();
-        role.leaders().handlers().complete();
+        role.router().handlers().complete();
 
         listeners.grpc().started(active::isRegistered);
         active.serving();

@@ -13,9 +13,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
@@ -205,10 +205,10 @@ final class RecallTest {
             backUp(broker);
             ClusterImage image = broker.broker.core().metadata().image();
             var counts = CountOffloadedResponse.newBuilder();
-            LeaderClient leaders = LeaderClient.standalone(System::nanoTime);
-            leaders.handlers()
+            Router router = Router.standalone(() -> ClusterImage.EMPTY, System::nanoTime);
+            router.handlers()
                     .register(PeerServiceGrpc.getCountOffloadedMethod(), (request, deadline) -> counts.build());
-            ClusterOffloads offloads = new ClusterOffloads(() -> image, leaders, any -> true, System::nanoTime);
+            ClusterOffloads offloads = new ClusterOffloads(() -> image, router, any -> true, System::nanoTime);
 
             for (int shard : image.servingShards()) {
                 assertThat(offloads.needForStore(offloads.status())).contains("could not be checked");

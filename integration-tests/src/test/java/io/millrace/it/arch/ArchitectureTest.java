@@ -81,6 +81,9 @@ class ArchitectureTest {
         "io.millrace.broker"
     };
 
+    /** The classes that name the methods of calls between brokers. */
+    private static final String ROUTER = ".*[.]metadata[.]routing[.](Router|Destination)";
+
     /** The parts of the core that act on behalf of callers. */
     private static final Set<String> SERVICES = Set.of(
             "Appends",
@@ -349,17 +352,23 @@ class ArchitectureTest {
                     "io.millrace.internal.v1..",
                     "io.millrace.protocol..",
                     "io.millrace.v1..")
+            .and()
+            .haveNameNotMatching(ROUTER)
             .should()
             .dependOnClassesThat()
             .resideInAPackage("io.grpc..");
 
     /** The leader client uses gRPC only to name a call. Connections belong to its transport. */
     @ArchTest
-    static final ArchRule theLeaderClientHasNoConnections = noClasses()
+    static final ArchRule theRouterHasNoConnections = noClasses()
             .that()
             .resideInAPackage("io.millrace.broker.leader..")
+            .or()
+            .haveNameMatching(ROUTER)
             .should()
-            .dependOnClassesThat(resideInAnyPackage("io.grpc..").and(not(name("io.grpc.MethodDescriptor"))));
+            .dependOnClassesThat(resideInAnyPackage(FRONT_ENDS)
+                    .or(resideInAnyPackage("io.grpc..", "io.netty.."))
+                    .and(not(name("io.grpc.MethodDescriptor"))));
 
     /** Outside the edges, the broker may use protobuf messages, but no listener and no network library. */
     @ArchTest
@@ -368,6 +377,8 @@ class ArchitectureTest {
             .resideInAnyPackage("io.millrace.broker..", "io.millrace.tiered..", "io.millrace.mirror..")
             .and()
             .resideOutsideOfPackages(EDGES)
+            .and()
+            .haveNameNotMatching(ROUTER)
             .should()
             .dependOnClassesThat(resideInAnyPackage(FRONT_ENDS).or(resideInAnyPackage("io.grpc..", "io.netty..")));
 

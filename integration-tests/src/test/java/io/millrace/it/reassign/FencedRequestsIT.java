@@ -133,7 +133,7 @@ class FencedRequestsIT {
                 .setGroupId(IdBytes.of(new UUID(1, 1)))
                 .setArrivalVersion(route.arrivalVersion() + 1)
                 .build();
-        groups.commands().leaders().callBroker(0, PeerServiceGrpc.getPositionsMethod(), afterAnotherMove, deadline);
+        groups.commands().router().callBroker(0, PeerServiceGrpc.getPositionsMethod(), afterAnotherMove, deadline);
         assertThat(entries.getAsLong()).isGreaterThan(before);
     }
 }

@@ -5,13 +5,13 @@ import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.frontend.FrontEndContext;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.QueueDispatch;
@@ -45,7 +45,7 @@ public final class QueueRouter {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final Core core;
-    private final LeaderClient leaders;
+    private final Router router;
     private final LongSupplier nanos;
 
     /** Null: the broker is standalone. */
@@ -54,14 +54,14 @@ public final class QueueRouter {
     public QueueRouter(Core core, FrontEndContext context) {
         Forwarding forwarding = context.forwarding();
         this.core = core;
-        this.leaders = context.leaders();
+        this.router = context.router();
         this.nanos = context.nanos();
         this.others = forwarding == null ? null : new RemoteQueues(forwarding, core.partitions(), core.logins());
     }
 
     /** Returns the backoff of a new operation on the topic of a queue. */
     public Retry retry(Topic topic) {
-        return leaders.retry(() -> shard(topic));
+        return router.retry(() -> shard(topic));
     }
 
     /** Returns the current shard of a queue's topic. */
@@ -240,11 +240,11 @@ public final class QueueRouter {
     }
 
     /** Retries a call while the leader changes, or has not created the queue or its partition yet. Blocks. */
-    private <T> T atLeader(AmqpQueue queue, LongFunction<T> local, LeaderClient.RemoteAttempt<T> remote) {
+    private <T> T atLeader(AmqpQueue queue, LongFunction<T> local, Router.RemoteAttempt<T> remote) {
         long deadline = nanos.getAsLong() + TIMEOUT.toNanos();
         RetryPolicy policy = RetryPolicy.of(fault -> isTransient(fault.code()) && exists(queue), deadline);
         try {
-            return leaders.call(() -> shard(queue.topic()), policy, () -> local.apply(deadline), remote);
+            return router.call(() -> shard(queue.topic()), policy, () -> local.apply(deadline), remote);
         } catch (FaultException e) {
             throw exists(queue) ? e : deleted(queue);
         }

@@ -5,9 +5,9 @@ import io.millrace.amqp.queue.Message;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.frontend.FrontEndContext;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.DeliverRepliesRequest;
@@ -33,7 +33,7 @@ public final class ReplyRoutes {
 
     private final Supplier<ClusterImage> image;
     private final FrontEndContext context;
-    private final LeaderClient brokers;
+    private final Router brokers;
     private final SecureRandom random = new SecureRandom();
     private final Map<ReplyAddress, Receiver> receivers = new ConcurrentHashMap<>();
     private final Map<Integer, ReplyRelay> relays = new ConcurrentHashMap<>();
@@ -48,7 +48,7 @@ public final class ReplyRoutes {
     public ReplyRoutes(Supplier<ClusterImage> image, FrontEndContext context) {
         this.image = image;
         this.context = context;
-        this.brokers = context.leaders();
+        this.brokers = context.router();
         brokers.handlers().register(PeerServiceGrpc.getDeliverRepliesMethod(), (request, deadline) -> deliver(request));
         brokers.handlers().register(PeerServiceGrpc.getFindReplyConsumerMethod(), (request, deadline) -> find(request));
         context.metrics()

@@ -3,11 +3,12 @@ package io.millrace.amqp.consume;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.QueueLeader;
 import io.millrace.amqp.wire.AmqpException;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.Retry;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.DeliveryWindow;
@@ -125,7 +126,7 @@ final class ScriptedHost implements ChannelHost, QueueLeader {
 
     @Override
     public Retry retry() {
-        return LeaderClient.standalone(this::nanos).retry(1);
+        return Router.standalone(() -> ClusterImage.EMPTY, this::nanos).retry(1);
     }
 
     @Override

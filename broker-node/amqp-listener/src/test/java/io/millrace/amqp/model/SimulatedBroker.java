@@ -13,9 +13,10 @@ import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.forward.WorkRelays;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.Retry;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.source.RecordLoader;
@@ -164,7 +165,8 @@ final class SimulatedBroker {
 
             @Override
             public Retry retry() {
-                return LeaderClient.standalone(simulation::nanos).retry(queue.shard());
+                return Router.standalone(() -> ClusterImage.EMPTY, simulation::nanos)
+                        .retry(queue.shard());
             }
 
             @Override

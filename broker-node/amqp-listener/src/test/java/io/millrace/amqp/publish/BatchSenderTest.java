@@ -8,7 +8,8 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
-import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchHeader;
@@ -36,7 +37,7 @@ final class BatchSenderTest {
     private final Admission memory = new Admission(2 << 20, 0, Duration.ZERO);
     private final BatchSender sender = new BatchSender(
             partition,
-            LeaderClient.standalone(System::nanoTime).retry(1),
+            Router.standalone(() -> ClusterImage.EMPTY, System::nanoTime).retry(1),
             memory,
             socket.eventLoop(),
             InstantSource.system(),

@@ -4,12 +4,12 @@ import com.google.common.collect.Maps;
 import io.millrace.broker.balance.Balancer;
 import io.millrace.broker.balance.Candidate;
 import io.millrace.broker.balance.Load;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.LayoutCodec;
 import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.placement.Capacity;
 import io.millrace.broker.placement.Move;
 import io.millrace.broker.reassign.Progress;
@@ -33,8 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Queries the {@link LocalLoad} of the brokers. Needs formats 3. Thread safe; blocks. */
-public record LoadSurvey(LeaderClient leaders, IntPredicate isReachable, LongSupplier nanos)
-        implements Candidate.Source {
+public record LoadSurvey(Router router, IntPredicate isReachable, LongSupplier nanos) implements Candidate.Source {
     private static final Logger LOG = LoggerFactory.getLogger(LoadSurvey.class);
     private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long LIST_NANOS = TimeUnit.SECONDS.toNanos(20);
@@ -117,7 +116,7 @@ public record LoadSurvey(LeaderClient leaders, IntPredicate isReachable, LongSup
         var unused = Parallel.each(brokers, broker -> {
             reports.put(
                     broker,
-                    leaders.callBroker(
+                    router.callBroker(
                             broker,
                             PeerServiceGrpc.getReportLoadMethod(),
                             ReportLoadRequest.getDefaultInstance(),
@@ -135,7 +134,7 @@ public record LoadSurvey(LeaderClient leaders, IntPredicate isReachable, LongSup
                 .setMaxShare(maxShare)
                 .build();
         try {
-            return leaders
+            return router
                     .call(
                             shard,
                             RetryPolicy.of(fault -> false, nanos.getAsLong() + LIST_NANOS),

@@ -6,9 +6,9 @@ import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.host.RatePace;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.produce.Appends;
 import io.millrace.internal.v1.ImportRequest;
@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 public final class Imports {
     private final Appends appends;
     private final Admission admission;
-    private final LeaderClient leaders;
+    private final Router router;
     private final LongSupplier nanos;
     private final RatePace pace;
     private final long bytesPerSecond;
@@ -33,15 +33,14 @@ public final class Imports {
     private final ReentrantLock turns = new ReentrantLock(true);
 
     /** Registers the handler of the call. */
-    public Imports(
-            Appends appends, Admission admission, LeaderClient leaders, long bytesPerSecond, LongSupplier nanos) {
+    public Imports(Appends appends, Admission admission, Router router, long bytesPerSecond, LongSupplier nanos) {
         this.appends = appends;
         this.admission = admission;
-        this.leaders = leaders;
+        this.router = router;
         this.nanos = nanos;
         this.bytesPerSecond = bytesPerSecond;
         this.pace = new RatePace(bytesPerSecond, nanos);
-        leaders.handlers().register(PeerServiceGrpc.getImportReassignedMethod(), this::accept);
+        router.handlers().register(PeerServiceGrpc.getImportReassignedMethod(), this::accept);
     }
 
     long copyRate() {
@@ -60,7 +59,7 @@ public final class Imports {
 
     /** Makes one attempt. */
     ImportResponse send(ImportRequest request, long deadlineNanos) {
-        return leaders.call(
+        return router.call(
                 request.getShard(),
                 RetryPolicy.of(fault -> false, deadlineNanos),
                 PeerServiceGrpc.getImportReassignedMethod(),

@@ -65,7 +65,7 @@ final class ReassignmentTask {
         ReassignmentState.Limits limits = reassignment.reason() == Reassignment.Reason.MANUAL
                 ? ReassignmentState.Limits.MANUAL
                 : ReassignmentState.Limits.BALANCER;
-        Retry retry = services.leaders().retry(reassignment.target());
+        Retry retry = services.router().retry(reassignment.target());
         try (ReassignmentState state = term.shard()
                 .reassignments()
                 .export(

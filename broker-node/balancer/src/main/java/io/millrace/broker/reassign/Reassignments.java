@@ -5,11 +5,11 @@ import io.millrace.broker.coordinator.CoordinatorRuntime;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.coordinator.LocalShards;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.queue.QueueDispatch;
@@ -59,7 +59,7 @@ public final class Reassignments implements Coordinator, AutoCloseable {
     /** What the steps of a reassignment use. */
     public record Services(
             MetadataShard metadata,
-            LeaderClient leaders,
+            Router router,
             Imports imports,
             QueueDispatch queues,
             ReassignmentStats stats,

@@ -4,9 +4,10 @@ import io.millrace.broker.balance.ShardCount;
 import io.millrace.broker.balance.Timing;
 import io.millrace.broker.controller.ElectedMetadata;
 import io.millrace.broker.controller.ElectedMetadata.Successor;
-import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.ScaleEntries;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.ops.ClusterHealth;
 import java.nio.file.Path;
 import java.util.List;
@@ -37,7 +38,8 @@ class BalanceLoopTest {
             scale.addShard(2, List.of(2));
             scale.activateShard(2);
             scale.retireShard(2);
-            LoadSurvey survey = new LoadSurvey(LeaderClient.standalone(() -> 0), broker -> false, () -> 0);
+            LoadSurvey survey =
+                    new LoadSurvey(Router.standalone(() -> ClusterImage.EMPTY, () -> 0), broker -> false, () -> 0);
 
             metadata.assertWritesOnlyInItsTerm(
                     successor,

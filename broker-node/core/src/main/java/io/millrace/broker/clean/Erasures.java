@@ -171,7 +171,7 @@ public record Erasures(
 
     private void awaitEnd(Reassignment reassignment, Topic topic, Listener listener) {
         long deadline = nanos.getAsLong() + LONGEST.toNanos();
-        Retry retry = commands.leaders().retry(reassignment.source());
+        Retry retry = commands.router().retry(reassignment.source());
         while (metadata.image().layout().reassignment(reassignment.id()) != null) {
             checkNotCancelled(topic, listener);
             if (deadline - nanos.getAsLong() <= 0) {
@@ -216,7 +216,7 @@ public record Erasures(
         long deadline = nanos.getAsLong() + CALL.toNanos();
         return commands.router().run(deadline, image -> {
             int shard = Partitions.shardOf(image, partition);
-            return commands.leaders()
+            return commands.router()
                     .call(
                             shard,
                             commands.router().policy(new Route(shard, image), deadline),
@@ -362,7 +362,7 @@ public record Erasures(
 
         private Replica query(Seat seat) {
             try {
-                ErasedToResponse erased = commands.leaders()
+                ErasedToResponse erased = commands.router()
                         .callBroker(
                                 seat.broker(),
                                 PeerServiceGrpc.getErasedToMethod(),

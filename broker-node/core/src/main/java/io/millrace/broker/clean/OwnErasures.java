@@ -2,9 +2,9 @@ package io.millrace.broker.clean;
 
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.RatePace;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.common.Faults;
@@ -42,9 +42,9 @@ public record OwnErasures(
     private static final long BYTES_PER_SECOND = 128L << 20;
 
     /** Registers the handlers of the calls that {@link Erasures} makes. */
-    public void register(LeaderClient leaders) {
-        leaders.handlers().register(PeerServiceGrpc.getEraseStepMethod(), (request, deadline) -> step(request));
-        leaders.handlers()
+    public void register(Router router) {
+        router.handlers().register(PeerServiceGrpc.getEraseStepMethod(), (request, deadline) -> step(request));
+        router.handlers()
                 .register(
                         PeerServiceGrpc.getErasedToMethod(),
                         (request, deadline) -> ErasedToResponse.newBuilder()

@@ -1,10 +1,10 @@
 package io.millrace.broker.fetch;
 
 import io.millrace.broker.cluster.LeaderTable;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.RenewReadLeasesRequest;
@@ -40,7 +40,7 @@ public final class ReadLeases {
     private static final long REPORT_NANOS = DURATION.toNanos() / 2;
 
     private final Partitions partitions;
-    private final LeaderClient peers;
+    private final Router peers;
     private final Executor calls;
     private final LongSupplier nanos;
 
@@ -58,7 +58,7 @@ public final class ReadLeases {
     private record Follower(int shard, int broker) {}
 
     /** @param calls runs the calls to leaders, which block */
-    public ReadLeases(Partitions partitions, LeaderClient peers, Executor calls, LongSupplier nanos) {
+    public ReadLeases(Partitions partitions, Router peers, Executor calls, LongSupplier nanos) {
         this.partitions = partitions;
         this.peers = peers;
         this.calls = calls;

@@ -1,7 +1,7 @@
 package io.millrace.broker.frontend;
 
 import io.millrace.broker.forward.Forwarding;
-import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.net.ClientSockets;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record FrontEndContext(
         ClusterHealth health,
-        LeaderClient leaders,
+        Router router,
         @Nullable Forwarding forwarding,
         Metrics metrics,
         BrokerTls tls,

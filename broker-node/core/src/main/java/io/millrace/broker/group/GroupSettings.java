@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public record GroupSettings(Partitions partitions, ShardCommands commands, ShareGroups shares, RandomGenerator random) {
 
     void register() {
-        commands.leaders().handlers().register(PeerServiceGrpc.getGroupSettingsMethod(), this::handle);
+        commands.router().handlers().register(PeerServiceGrpc.getGroupSettingsMethod(), this::handle);
     }
 
     /** Returns the settings that were set; none if the group does not exist. */
@@ -67,12 +67,11 @@ public record GroupSettings(Partitions partitions, ShardCommands commands, Share
                 .build();
         return router.run(deadlineNanos, image -> {
                     Route home = new Route(partitions.home(name), image);
-                    return router.leaders()
-                            .call(
-                                    home.shard(),
-                                    router.policy(home, deadlineNanos).withShortAttempts(),
-                                    PeerServiceGrpc.getGroupSettingsMethod(),
-                                    request);
+                    return router.call(
+                            home.shard(),
+                            router.policy(home, deadlineNanos).withShortAttempts(),
+                            PeerServiceGrpc.getGroupSettingsMethod(),
+                            request);
                 })
                 .getSettingsMap();
     }

@@ -1,7 +1,6 @@
 package io.millrace.broker.group;
 
 import com.google.protobuf.ByteString;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
@@ -25,17 +24,15 @@ import org.jspecify.annotations.Nullable;
 /** The Positions call between brokers, which reads and changes a group's positions in one shard. Thread safe. */
 final class PositionCalls {
     private final Router router;
-    private final LeaderClient leaders;
     private final LedPositions led;
     private final FaultCodec faults;
 
     /** Registers the handler of the call. */
     PositionCalls(Router router, LedPositions led) {
         this.router = router;
-        this.leaders = router.leaders();
         this.led = led;
-        this.faults = new FaultCodec(leaders.self());
-        leaders.handlers().register(PeerServiceGrpc.getPositionsMethod(), this::handle);
+        this.faults = new FaultCodec(router.self());
+        router.handlers().register(PeerServiceGrpc.getPositionsMethod(), this::handle);
     }
 
     private PositionsResponse handle(PositionsRequest request, long deadlineNanos) {
@@ -50,15 +47,15 @@ final class PositionCalls {
         if (!orders.isEmpty()) {
             return answer.get();
         }
-        router.awaitReadable(route, isConfirmed, deadlineNanos);
-        return router.covering(route, shard -> answer.get());
+        led.partitions().awaitReadable(route, isConfirmed, deadlineNanos, led.nanos());
+        return led.partitions().covering(route, shard -> answer.get());
     }
 
     /** Returns all positions of a group in a shard, from a leader that has confirmed its leadership. */
     List<PositionStanding> confirmed(Route route, UUID group, long deadlineNanos) {
         PositionsRequest request =
                 encode(route, group, List.of()).toBuilder().setBarrier(true).build();
-        return decode(leaders.call(
+        return decode(router.call(
                 route.shard(),
                 router.policy(route, deadlineNanos).withShortAttempts(),
                 PeerServiceGrpc.getPositionsMethod(),
@@ -67,11 +64,11 @@ final class PositionCalls {
 
     /** Runs {@link LedPositions#answer} at the leader of the shard. */
     List<PositionStanding> call(Route route, UUID group, List<PositionOrder> orders, long deadlineNanos) {
-        return leaders.call(
+        return router.call(
                 route.shard(),
                 router.policy(route, deadlineNanos).withShortAttempts(),
                 () -> answer(route, group, orders, false, deadlineNanos),
-                (broker, deadline) -> decode(leaders.callBroker(
+                (broker, deadline) -> decode(router.callBroker(
                         broker, PeerServiceGrpc.getPositionsMethod(), encode(route, group, orders), deadline)));
     }
 

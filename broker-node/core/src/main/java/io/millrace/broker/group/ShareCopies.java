@@ -22,7 +22,7 @@ import java.util.UUID;
  */
 public record ShareCopies(ClassicGroups classic) {
     void register() {
-        classic.commands().leaders().handlers().register(PeerServiceGrpc.getCopyShareGroupMethod(), this::handle);
+        classic.commands().router().handlers().register(PeerServiceGrpc.getCopyShareGroupMethod(), this::handle);
     }
 
     /** As {@link ShareGroups#copy}. Creates the group if necessary. Needs formats 4. */
@@ -36,12 +36,11 @@ public record ShareCopies(ClassicGroups classic) {
         Router router = classic.commands().router();
         var unused = router.run(deadlineNanos, image -> {
             Route home = new Route(image.homeShard(name), image);
-            return router.leaders()
-                    .call(
-                            home.shard(),
-                            router.policy(home, deadlineNanos),
-                            PeerServiceGrpc.getCopyShareGroupMethod(),
-                            request);
+            return router.call(
+                    home.shard(),
+                    router.policy(home, deadlineNanos),
+                    PeerServiceGrpc.getCopyShareGroupMethod(),
+                    request);
         });
     }
 

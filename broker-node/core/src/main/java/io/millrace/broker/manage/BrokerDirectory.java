@@ -19,7 +19,7 @@ public final class BrokerDirectory {
 
     BrokerDirectory(BrokerSurvey brokers) {
         this.brokers = brokers;
-        brokers.leaders()
+        brokers.router()
                 .handlers()
                 .register(PeerServiceGrpc.getConfigurationMethod(), (request, deadline) -> BrokerWire.encode(own()));
     }
@@ -57,7 +57,7 @@ public final class BrokerDirectory {
                     "broker/" + id, "The cluster has no broker " + id + ". Its brokers are " + brokers.members() + ".");
         }
         brokers.checkAvailable(id);
-        return BrokerWire.decode(brokers.leaders()
+        return BrokerWire.decode(brokers.router()
                 .callBroker(
                         id,
                         PeerServiceGrpc.getConfigurationMethod(),

@@ -1,11 +1,11 @@
 package io.millrace.broker.manage;
 
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,8 +21,7 @@ import java.util.function.Supplier;
  *
  * @param isReachable selects the brokers to query. One that hangs would delay every survey
  */
-public record BrokerSurvey(
-        Supplier<ClusterImage> image, LeaderClient leaders, IntPredicate isReachable, LongSupplier nanos) {
+public record BrokerSurvey(Supplier<ClusterImage> image, Router router, IntPredicate isReachable, LongSupplier nanos) {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /** @param missing the brokers that failed, did not respond in time, or may not be queried yet */
@@ -44,7 +43,7 @@ public record BrokerSurvey(
     /** The calls are formats 3, so until the cluster is finalized only this broker answers them. */
     void checkAvailable(int broker) {
         checkReachable(broker);
-        if (!leaders.isLocal(broker)) {
+        if (!router.isLocal(broker)) {
             Formats.require(Formats.THIRD, image.get(), "Querying broker " + broker + " through another broker");
         }
     }

@@ -39,11 +39,11 @@ public final class Clients {
     Clients(BrokerSurvey brokers, ClientSockets sockets) {
         this.brokers = brokers;
         this.sockets = sockets;
-        brokers.leaders()
+        brokers.router()
                 .handlers()
                 .register(PeerServiceGrpc.getRefusalsMethod(), (request, deadline) -> localRefusals(request));
-        brokers.leaders().handlers().register(PeerServiceGrpc.getConnectionsMethod(), this::localPage);
-        brokers.leaders().handlers().register(PeerServiceGrpc.getCloseConnectionMethod(), (request, deadline) -> {
+        brokers.router().handlers().register(PeerServiceGrpc.getConnectionsMethod(), this::localPage);
+        brokers.router().handlers().register(PeerServiceGrpc.getCloseConnectionMethod(), (request, deadline) -> {
             sockets.disconnect(request.getId(), request.getReason());
             return CloseConnectionResponse.getDefaultInstance();
         });
@@ -103,7 +103,7 @@ public final class Clients {
                         Resource.administered("connection/" + connection.id()),
                         isOwn(caller, connection))
                 .with(connection.name())
-                .run(() -> brokers.leaders()
+                .run(() -> brokers.router()
                         .callBroker(
                                 connection.broker(),
                                 PeerServiceGrpc.getCloseConnectionMethod(),
@@ -117,7 +117,7 @@ public final class Clients {
                 ? RefusalsRequest.getDefaultInstance()
                 : RefusalsRequest.newBuilder().setUser(caller.user()).build();
         BrokerSurvey.Answers<ClientRefusal> all = brokers.run(broker -> {
-            var response = brokers.leaders()
+            var response = brokers.router()
                     .callBroker(broker, PeerServiceGrpc.getRefusalsMethod(), request, brokers.deadlineNanos());
             return ConnectionWire.decode(response).refusals();
         });
@@ -148,7 +148,7 @@ public final class Clients {
             ConnectionsRequest request = ConnectionsRequest.newBuilder()
                     .setAfterId(all.isEmpty() ? "" : all.get(all.size() - 1).id())
                     .build();
-            page = brokers.leaders().callBroker(broker, PeerServiceGrpc.getConnectionsMethod(), request, deadline);
+            page = brokers.router().callBroker(broker, PeerServiceGrpc.getConnectionsMethod(), request, deadline);
             page.getConnectionsList().forEach(connection -> all.add(ConnectionWire.decode(connection)));
         } while (page.getMore());
         return all;

@@ -62,14 +62,14 @@ public final class QueueMeter {
         this.partitions = partitions;
         this.dispatch = dispatch;
         this.brokers = brokers;
-        brokers.leaders().handlers().register(PeerServiceGrpc.getMeasureQueuesMethod(), this::measureHere);
+        brokers.router().handlers().register(PeerServiceGrpc.getMeasureQueuesMethod(), this::measureHere);
     }
 
     /** As {@link Messaging#statistics}. */
     public Map<String, QueueStatistics> statistics(Caller caller, List<String> names) {
         // A leader of an older release never answers, and the counts of the others must not wait for it.
         long deadline = brokers.nanos().getAsLong() + (partitions.image().formats() < Formats.THIRD ? 0 : RETRY_NANOS);
-        Retry retry = brokers.leaders().retry(ShardEntry.METADATA_SHARD);
+        Retry retry = brokers.router().retry(ShardEntry.METADATA_SHARD);
         Map<String, QueueStatistics> all = new HashMap<>();
         while (true) {
             List<Named> missing = find(caller.namespace(), names)
@@ -142,7 +142,7 @@ public final class QueueMeter {
                     .setNamespace(namespace.name())
                     .addAllQueues(some)
                     .build();
-            measured.addAll(brokers.leaders()
+            measured.addAll(brokers.router()
                     .callBroker(broker, PeerServiceGrpc.getMeasureQueuesMethod(), request, brokers.deadlineNanos())
                     .getQueuesList());
         }

@@ -32,7 +32,7 @@ public final class UnroutableMeter {
     public UnroutableMeter(BrokerSurvey brokers, InstantSource clock) {
         this.brokers = brokers;
         this.clock = clock;
-        brokers.leaders()
+        brokers.router()
                 .handlers()
                 .register(
                         PeerServiceGrpc.getUnroutableMethod(),
@@ -78,7 +78,7 @@ public final class UnroutableMeter {
                 .setNamespace(caller.namespace().name())
                 .build();
         BrokerSurvey.Answers<UnroutableCount> all = brokers.run(broker -> {
-            var response = brokers.leaders()
+            var response = brokers.router()
                     .callBroker(broker, PeerServiceGrpc.getUnroutableMethod(), request, brokers.deadlineNanos());
             return RouteWire.decode(response).exchanges();
         });

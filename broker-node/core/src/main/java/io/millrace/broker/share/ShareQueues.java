@@ -54,7 +54,7 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
 
     /** Registers the handler of the call that reads and resets offsets. */
     public void register() {
-        admin.commands().leaders().handlers().register(PeerServiceGrpc.getShareOffsetsMethod(), this::handle);
+        admin.commands().router().handlers().register(PeerServiceGrpc.getShareOffsetsMethod(), this::handle);
     }
 
     /** Returns the queue of a group on a topic, in any state; null: there is none. */
@@ -195,7 +195,6 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
                     .putAllResets(Maps.filterKeys(resets, Set.copyOf(some)::contains))
                     .build();
             return router
-                    .leaders()
                     .call(
                             route.shard(),
                             router.policy(route, deadlineNanos).withShortAttempts(),

@@ -1,20 +1,19 @@
 package io.millrace.broker.transaction;
 
-import io.millrace.broker.leader.LeaderClient;
-import io.millrace.broker.leader.RetryPolicy;
-import io.millrace.broker.metadata.routing.Partitions;
-import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.leader.CallScope;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
+import io.millrace.broker.metadata.routing.Destination;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.Effect;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.CommitTransactionRequest;
 import io.millrace.internal.v1.CommitTransactionResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
-import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.replication.state.transaction.TransactionCommand.PrepareEnd;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongSupplier;
 
 /**
  * Commits the native transactions that this broker has written. Their slot or its leader may have moved during the
@@ -22,38 +21,31 @@ import java.util.function.LongSupplier;
  */
 public final class NativeCommits {
     private final TransactionCoordinator coordinator;
-    private final Partitions partitions;
-    private final ShardCalls calls;
-    private final LeaderClient leaders;
+    private final Router router;
 
     /** Also registers the handler for the commits of other brokers. */
-    public NativeCommits(
-            TransactionCoordinator coordinator,
-            Partitions partitions,
-            ShardCalls calls,
-            LeaderClient leaders,
-            LongSupplier nanos) {
+    public NativeCommits(TransactionCoordinator coordinator, Router router) {
         this.coordinator = coordinator;
-        this.partitions = partitions;
-        this.calls = calls;
-        this.leaders = leaders;
-        leaders.handlers().register(PeerServiceGrpc.getCommitTransactionMethod(), (request, deadline) -> {
-            var next = commitHere(QualifiedName.ofKey(request.getId()), producer(request.getProducer()));
-            return CommitTransactionResponse.newBuilder()
-                    .setProducer(wire(Waiting.await(next, "", deadline, nanos)))
-                    .build();
-        });
+        this.router = router;
+        router.handlers()
+                .registerAsync(
+                        PeerServiceGrpc.getCommitTransactionMethod(),
+                        (request, scope) -> scope.resumeByDeadline(
+                                        commitHere(
+                                                QualifiedName.ofKey(request.getId()), producer(request.getProducer())),
+                                        "")
+                                .thenApply(next -> CommitTransactionResponse.newBuilder()
+                                        .setProducer(wire(next))
+                                        .build()));
     }
 
     /** Returns the producer's epoch for its next transaction. */
-    CompletableFuture<ProducerEpoch> commit(QualifiedName id, ProducerEpoch producer, Retries retries) {
-        return retries.run(NativeCommits::isRepeated, () -> {
-            int home = partitions.home(id);
-            Shard local = partitions.replica(home);
-            return local != null && local.leadership().leading()
-                    ? commitHere(id, producer)
-                    : calls.blocking(home, () -> commitAt(home, id, producer, retries.deadlineNanos()));
-        });
+    CompletableFuture<ProducerEpoch> commit(CallScope scope, QualifiedName id, ProducerEpoch producer) {
+        return router.atLeader(
+                scope,
+                CallTarget.home(id),
+                CallPolicy.retrying(NativeCommits::isRepeated),
+                home -> home.isLocal() ? commitHere(id, producer) : commitAt(home, id, producer));
     }
 
     private static boolean isRepeated(Fault fault) {
@@ -67,14 +59,14 @@ public final class NativeCommits {
         return coordinator.end(id, producer, true, true, PrepareEnd.ANY_NUMBER);
     }
 
-    private ProducerEpoch commitAt(int home, QualifiedName id, ProducerEpoch producer, long deadlineNanos) {
+    private static CompletableFuture<ProducerEpoch> commitAt(
+            Destination home, QualifiedName id, ProducerEpoch producer) {
         CommitTransactionRequest request = CommitTransactionRequest.newBuilder()
                 .setId(id.key())
                 .setProducer(wire(producer))
                 .build();
-        RetryPolicy once = RetryPolicy.of(fault -> false, deadlineNanos);
-        return producer(leaders.call(home, once, PeerServiceGrpc.getCommitTransactionMethod(), request)
-                .getProducer());
+        return home.call(PeerServiceGrpc.getCommitTransactionMethod(), request)
+                .thenApply(response -> producer(response.getProducer()));
     }
 
     static io.millrace.internal.v1.ProducerEpoch wire(ProducerEpoch producer) {

@@ -2,8 +2,11 @@ package io.millrace.broker.transaction;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.coordinator.CoordinatorThread;
+import io.millrace.broker.leader.CallScope;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.transaction.WriteResolver.Resolved;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
@@ -11,6 +14,7 @@ import io.millrace.error.Fault;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants.Mode;
 import io.millrace.replication.state.transaction.TransactionCommand.PrepareEnd;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,7 +29,7 @@ public record NativeTransactions(
         WriteResolver resolver,
         ParticipantWrites participants,
         NativeCommits committer,
-        CoordinatorThread thread) {
+        ShardCalls calls) {
     /** Long enough for an election. */
     private static final long MAX_RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -47,16 +51,16 @@ public record NativeTransactions(
             boolean commits,
             long deadlineNanos) {
         coordinator.checkCoordinates(caller, id);
-        Retries retries = retries(deadlineNanos);
+        CallScope scope = scope(deadlineNanos);
         AtomicBoolean isSent = new AtomicBoolean();
         return CompletableFuture.completedFuture(write)
-                .thenCompose(content -> store(caller, id, producer, content.get(), retries, isSent))
+                .thenCompose(content -> store(caller, id, producer, content.get(), scope, isSent))
                 .thenCompose(stored -> commits
-                        ? committer.commit(caller.qualify(id), producer, retries)
+                        ? committer.commit(scope, caller.qualify(id), producer)
                         : CompletableFuture.completedFuture(producer))
                 .exceptionallyCompose(failure -> {
                     Fault cause = Waiting.faultOf(failure, "");
-                    return !isSent.get() && Retries.isRefusedForNow(cause)
+                    return !isSent.get() && ShardCalls.isRefusedForNow(cause)
                             ? CompletableFuture.failedFuture(failure)
                             : abort(caller, id, producer, cause, deadlineNanos);
                 });
@@ -67,15 +71,16 @@ public record NativeTransactions(
             String id,
             ProducerEpoch producer,
             TransactionWrite write,
-            Retries retries,
+            CallScope scope,
             AtomicBoolean isSent) {
-        Resolved resolved = resolver.resolve(caller, write, retries.deadlineNanos());
-        return retries.run(
-                        NativeTransactions::isEnding,
+        Resolved resolved = resolver.resolve(caller, write, scope.deadlineNanos());
+        return afterPrevious(
+                        scope,
+                        caller.qualify(id),
                         () -> coordinator.add(caller, id, producer, Mode.BEGIN, resolved.participants()))
                 .thenCompose(tag -> {
                     isSent.set(true);
-                    return participants.write(resolved, tag, producer, retries);
+                    return participants.write(scope, resolved, tag, producer);
                 })
                 .whenComplete((stored, failure) -> {
                     if (failure != null) {
@@ -126,32 +131,36 @@ public record NativeTransactions(
     /** Commits or aborts a transaction, unless it already has the other outcome. */
     public CompletableFuture<Ended> end(
             Caller caller, String id, ProducerEpoch producer, boolean commits, long deadlineNanos) {
-        Retries retries = retries(deadlineNanos);
-        return decide(caller, id, producer, commits, retries).exceptionallyCompose(failure -> {
+        CallScope scope = scope(deadlineNanos);
+        return decide(caller, id, producer, commits, scope).exceptionallyCompose(failure -> {
             ErrorCode code = Waiting.faultOf(failure, "").code();
             boolean mayHaveOtherOutcome =
                     code == ErrorCode.INVALID_TRANSACTION_STATE || (commits && code == ErrorCode.PRODUCER_FENCED);
             return mayHaveOtherOutcome
-                    ? decide(caller, id, producer, !commits, retries)
+                    ? decide(caller, id, producer, !commits, scope)
                     : CompletableFuture.failedFuture(failure);
         });
     }
 
     private CompletableFuture<Ended> decide(
-            Caller caller, String id, ProducerEpoch producer, boolean commits, Retries retries) {
-        return retries.run(
-                        NativeTransactions::isEnding,
+            Caller caller, String id, ProducerEpoch producer, boolean commits, CallScope scope) {
+        return afterPrevious(
+                        scope,
+                        caller.qualify(id),
                         () -> coordinator.end(caller, id, producer, commits, true, PrepareEnd.ANY_NUMBER))
                 .thenApply(next -> new Ended(commits, next));
     }
 
-    private static boolean isEnding(Fault fault) {
-        return fault.code() == ErrorCode.TRANSACTION_NOT_READY;
+    /** Repeats a request to the coordinator while the previous transaction of its ID is still ending. */
+    private <T> CompletableFuture<T> afterPrevious(
+            CallScope scope, QualifiedName id, Supplier<CompletableFuture<T>> request) {
+        CallPolicy policy = CallPolicy.retrying(fault -> fault.code() == ErrorCode.TRANSACTION_NOT_READY);
+        return calls.router().atLeader(scope, CallTarget.home(id), policy, home -> request.get());
     }
 
     /** Leaves half of the remaining time for the abort and the response. */
-    private Retries retries(long deadlineNanos) {
-        return new Retries(
-                thread, thread.deadline(Math.min(MAX_RETRY_NANOS, (deadlineNanos - thread.machineNanos()) / 2)));
+    private CallScope scope(long deadlineNanos) {
+        long remainingNanos = deadlineNanos - calls.router().clock().getAsLong();
+        return calls.scope().withTimeout(Duration.ofNanos(Math.min(MAX_RETRY_NANOS, remainingNanos / 2)));
     }
 }

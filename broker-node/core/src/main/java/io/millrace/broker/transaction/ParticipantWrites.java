@@ -1,24 +1,26 @@
 package io.millrace.broker.transaction;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import com.google.protobuf.UnsafeByteOperations;
-import io.millrace.broker.leader.LeaderClient;
-import io.millrace.broker.leader.RetryPolicy;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
+import io.millrace.broker.metadata.routing.Destination;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
-import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.produce.Appends;
 import io.millrace.broker.transaction.WriteResolver.Resolved;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
-import io.millrace.error.FaultException;
 import io.millrace.internal.v1.AppendInTransactionRequest;
 import io.millrace.internal.v1.AppendInTransactionResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
-import io.millrace.replication.Appended;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
@@ -30,14 +32,15 @@ import io.millrace.replication.state.transaction.TransactionCommand.PutPendingCo
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Stores the records, offsets and acks of native transactions at the leaders of their partitions. The batches have no
@@ -51,101 +54,102 @@ public final class ParticipantWrites {
     private final Partitions partitions;
     private final Appends appends;
     private final ShardCalls calls;
-    private final LeaderClient leaders;
 
     /** Also registers the handler for the batches of other coordinators. */
-    public ParticipantWrites(Partitions partitions, Appends appends, ShardCalls calls, LeaderClient leaders) {
+    public ParticipantWrites(Partitions partitions, Appends appends, ShardCalls calls) {
         this.partitions = partitions;
         this.appends = appends;
         this.calls = calls;
-        this.leaders = leaders;
-        leaders.handlers().register(PeerServiceGrpc.getAppendInTransactionMethod(), this::appendHere);
+        calls.router().handlers().registerAsync(PeerServiceGrpc.getAppendInTransactionMethod(), this::appendHere);
     }
 
     /** The partitions must be participants of the transaction. */
-    CompletableFuture<Void> write(Resolved write, TransactionTag tag, ProducerEpoch producer, Retries retries) {
+    CompletableFuture<Void> write(CallScope scope, Resolved write, TransactionTag tag, ProducerEpoch producer) {
         List<CompletableFuture<?>> parts = new ArrayList<>();
         write.moves()
-                .forEach(move ->
-                        parts.add(execute(move.partition(), new PutPendingCommit(tag, producer, move), retries)));
+                .forEach(
+                        move -> parts.add(execute(move.partition(), new PutPendingCommit(tag, producer, move), scope)));
         write.acks().forEach((key, all) -> {
             for (List<PendingAcks.Ack> some : Lists.partition(all, PutPendingAcks.ACKS_AT_ONCE)) {
                 parts.add(execute(
-                        key.partition(),
-                        new PutPendingAcks(tag, producer, key.partition(), key.queue(), some),
-                        retries));
+                        key.partition(), new PutPendingAcks(tag, producer, key.partition(), key.queue(), some), scope));
             }
         });
         AppendInTransactionRequest.Builder header = AppendInTransactionRequest.newBuilder()
                 .setId(tag.id())
                 .setNumber(tag.number())
                 .setProducer(NativeCommits.wire(producer));
-        Map<PartitionId, Deque<ByteBuffer>> unsent = new HashMap<>();
+        Map<PartitionId, Deque<ByteBuffer>> unsent = new LinkedHashMap<>();
         write.batches().forEach((id, batches) -> unsent.put(id, new ArrayDeque<>(batches)));
-        parts.add(retries.run(
-                ParticipantWrites::isRepeated, () -> append(header.build(), unsent, retries.deadlineNanos())));
+        parts.add(append(scope, header.build(), unsent));
         return CompletableFuture.allOf(parts.toArray(CompletableFuture<?>[]::new));
     }
 
     private CompletableFuture<?> execute(
-            PartitionId id, ShardCommand<ShardCommand.PositionsStored> command, Retries retries) {
-        return retries.run(ParticipantWrites::isRepeated, () -> calls.execute(() -> shardOf(id), command));
+            PartitionId id, ShardCommand<ShardCommand.PositionsStored> command, CallScope scope) {
+        return calls.execute(
+                scope, target(id), CallPolicy.QUICK_FAILOVER.alsoRetrying(ParticipantWrites::isRepeated), command);
     }
 
     /** A refusal by the fence is final, because the transaction has ended. A position may have been deleted. */
     private static boolean isRepeated(Fault fault) {
-        return Retries.isRefusedForNow(fault)
+        return ShardCalls.isRefusedForNow(fault)
                 && fault.code() != ErrorCode.TRANSACTION_NOT_READY
                 && fault.code() != ErrorCode.POSITION_NOT_READY;
     }
 
     /** Appends batches and removes them from {@code unsent}. Fails with a repeatable fault only if all faults are. */
-    private CompletableFuture<Boolean> append(
-            AppendInTransactionRequest header, Map<PartitionId, Deque<ByteBuffer>> unsent, long deadlineNanos) {
-        unsent.values().removeIf(Deque::isEmpty);
-        List<CompletableFuture<List<Fault>>> shards = new ArrayList<>();
-        unsent.entrySet().stream()
-                .collect(Collectors.groupingBy(one -> shardOf(one.getKey())))
-                .forEach((shard, own) ->
-                        shards.add(calls.blocking(shard, () -> appendAll(shard, header, own, deadlineNanos))
-                                .exceptionally(failure -> List.of(Waiting.faultOf(failure, "")))));
-        return CompletableFuture.allOf(shards.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> {
-                    Optional<Fault> worst = shards.stream()
-                            .flatMap(one -> one.join().stream())
-                            .min(Comparator.comparing(ParticipantWrites::isRepeated));
-                    if (worst.isPresent()) {
-                        throw worst.get().asException();
+    private CompletableFuture<Void> append(
+            CallScope scope, AppendInTransactionRequest header, Map<PartitionId, Deque<ByteBuffer>> unsent) {
+        CallPolicy policy = CallPolicy.retrying(ParticipantWrites::isRepeated).withShortAttempts();
+        return calls.router()
+                .byLeader(
+                        scope,
+                        unsent.keySet(),
+                        ParticipantWrites::target,
+                        policy,
+                        (leader, ids) -> appendAll(
+                                leader, header, Maps.toMap(ids, id -> Objects.requireNonNull(unsent.get(id)))))
+                .thenAccept(results -> {
+                    List<Fault> faults = results.values().stream()
+                            .map(ItemResult::fault)
+                            .filter(Objects::nonNull)
+                            .toList();
+                    if (!faults.isEmpty()) {
+                        throw worst(faults).asException();
                     }
-                    return true;
                 });
     }
 
-    /** Sends the next batches of each partition in one call, until all are stored or some fail. Blocks. */
-    private List<Fault> appendAll(
-            int shard,
-            AppendInTransactionRequest header,
-            List<Map.Entry<PartitionId, Deque<ByteBuffer>>> unsent,
-            long deadlineNanos) {
-        RetryPolicy once = RetryPolicy.of(fault -> false, deadlineNanos).withShortAttempts();
-        List<Fault> faults = new ArrayList<>();
-        while (faults.isEmpty() && !unsent.isEmpty()) {
-            AppendInTransactionRequest.Builder request = header.toBuilder();
-            for (Map.Entry<PartitionId, Deque<ByteBuffer>> one : unsent) {
-                one.getValue().stream()
-                        .limit(BATCHES_AT_ONCE)
-                        .forEach(batch -> request.addBatchesBuilder()
-                                .setBatch(UnsafeByteOperations.unsafeWrap(batch))
-                                .getPartitionBuilder()
-                                .setTopicId(IdBytes.of(one.getKey().topic()))
-                                .setNumber(one.getKey().number()));
-            }
-            AppendInTransactionResponse response =
-                    leaders.call(shard, once, PeerServiceGrpc.getAppendInTransactionMethod(), request.build());
-            faults.addAll(removeStored(unsent.stream().map(Map.Entry::getValue).toList(), response));
-            unsent.removeIf(one -> one.getValue().isEmpty());
+    private static Fault worst(List<Fault> faults) {
+        return Collections.min(faults, Comparator.comparing(ParticipantWrites::isRepeated));
+    }
+
+    /**
+     * Sends the next batches of each partition in one call, until all are stored or some fail. After a fault, all these
+     * partitions fail, so that a retry continues with each of them.
+     */
+    private static CompletableFuture<Map<PartitionId, ItemResult<Boolean>>> appendAll(
+            Destination leader, AppendInTransactionRequest header, Map<PartitionId, Deque<ByteBuffer>> unsent) {
+        AppendInTransactionRequest.Builder request = header.toBuilder();
+        unsent.forEach((id, batches) -> batches.stream()
+                .limit(BATCHES_AT_ONCE)
+                .forEach(batch -> request.addBatchesBuilder()
+                        .setBatch(UnsafeByteOperations.unsafeWrap(batch))
+                        .getPartitionBuilder()
+                        .setTopicId(IdBytes.of(id.topic()))
+                        .setNumber(id.number())));
+        if (request.getBatchesCount() == 0) {
+            return CompletableFuture.completedFuture(Maps.toMap(unsent.keySet(), id -> ItemResult.of(true)));
         }
-        return faults;
+        return leader.call(PeerServiceGrpc.getAppendInTransactionMethod(), request.build())
+                .thenCompose(response -> {
+                    List<Fault> faults = removeStored(List.copyOf(unsent.values()), response);
+                    if (!faults.isEmpty()) {
+                        throw worst(faults).asException();
+                    }
+                    return appendAll(leader, header, unsent);
+                });
     }
 
     /** Removes the batches that a call has stored from their partitions' queues, and returns the faults of the others. */
@@ -168,22 +172,23 @@ public final class ParticipantWrites {
         return faults;
     }
 
-    private AppendInTransactionResponse appendHere(AppendInTransactionRequest request, long deadlineNanos) {
+    private CompletableFuture<AppendInTransactionResponse> appendHere(
+            AppendInTransactionRequest request, CallScope scope) {
         TransactionTag tag = new TransactionTag(request.getId(), request.getNumber());
         ProducerEpoch producer = NativeCommits.producer(request.getProducer());
-        List<CompletableFuture<Appended>> sent = request.getBatchesList().stream()
-                .map(batch -> CompletableFuture.completedFuture(batch)
-                        .thenCompose(one -> appends.appendInTransaction(received(one), tag, producer, deadlineNanos)))
-                .toList();
-        AppendInTransactionResponse.Builder response = AppendInTransactionResponse.newBuilder();
-        for (int i = 0; i < sent.size(); i++) {
-            try {
-                Waiting.await(sent.get(i), "", deadlineNanos, appends.nanos());
-            } catch (FaultException e) {
-                response.putErrors(i, new FaultCodec(leaders.self()).encode(e.fault()));
-            }
-        }
-        return response.build();
+        var sent = Steps.each(
+                IntStream.range(0, request.getBatchesCount()).boxed().toList(),
+                index -> appends.appendInTransaction(
+                        received(request.getBatches(index)), tag, producer, scope.deadlineNanos()));
+        return scope.resumeByDeadline(sent, "").thenApply(results -> {
+            AppendInTransactionResponse.Builder response = AppendInTransactionResponse.newBuilder();
+            results.forEach((index, result) -> {
+                if (result.fault() != null) {
+                    response.putErrors(index, new FaultCodec(calls.router().self()).encode(result.fault()));
+                }
+            });
+            return response.build();
+        });
     }
 
     private Appends.Received received(AppendInTransactionRequest.Batch one) {
@@ -193,11 +198,13 @@ public final class ParticipantWrites {
         return new Appends.Received(partitions.place(id), one.getBatch().asReadOnlyByteBuffer(), NewBatch.ANY_END);
     }
 
-    private int shardOf(PartitionId id) {
-        Topic topic = partitions.image().topic(id.topic());
-        if (topic == null) {
-            throw Faults.failed(ErrorCode.UNKNOWN_TOPIC, "", "A topic of the transaction was deleted.");
-        }
-        return Partitions.shardOf(topic, id.number());
+    private static CallTarget target(PartitionId id) {
+        return image -> {
+            Topic topic = image.topic(id.topic());
+            if (topic == null) {
+                throw Faults.failed(ErrorCode.UNKNOWN_TOPIC, "", "A topic of the transaction was deleted.");
+            }
+            return Partitions.shardOf(topic, id.number());
+        };
     }
 }

@@ -3,9 +3,10 @@ package io.millrace.broker.transaction;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
-import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
@@ -29,7 +30,7 @@ public record PartitionAborts(
         TransactionCoordinator coordinator, Partitions partitions, Router router, LongSupplier nanos) {
     /** Registers the handler that runs at the leader of the home shard. */
     public void register() {
-        router.leaders().handlers().register(PeerServiceGrpc.getAbortOpenTransactionMethod(), this::handle);
+        router.handlers().register(PeerServiceGrpc.getAbortOpenTransactionMethod(), this::handle);
     }
 
     /**
@@ -59,15 +60,12 @@ public record PartitionAborts(
                 .setProducerId(producer.producerId())
                 .setNumber(open.transaction().number())
                 .build();
-        var unused = router.run(deadlineNanos, image -> {
-            Route home = new Route(image.homeShard(QualifiedName.ofKey(request.getId())), image);
-            return router.leaders()
-                    .call(
-                            home.shard(),
-                            router.policy(home, deadlineNanos),
-                            PeerServiceGrpc.getAbortOpenTransactionMethod(),
-                            request);
-        });
+        var unused = router.call(
+                CallTarget.home(QualifiedName.ofKey(request.getId())),
+                CallPolicy.FAILOVER,
+                PeerServiceGrpc.getAbortOpenTransactionMethod(),
+                request,
+                deadlineNanos);
     }
 
     private AbortOpenTransactionResponse handle(AbortOpenTransactionRequest request, long deadlineNanos) {

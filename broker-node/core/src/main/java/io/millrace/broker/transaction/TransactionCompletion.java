@@ -4,6 +4,7 @@ import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -98,7 +99,8 @@ final class TransactionCompletion {
         MarkerPlan plan = MarkerPlan.of(prepared, now.participants(), image.version(), id -> shardOf(image, id));
         List<CompletableFuture<MarkersWritten>> writes = new ArrayList<>();
         plan.commands()
-                .forEach((shard, commands) -> commands.forEach(one -> writes.add(calls.execute(() -> shard, one))));
+                .forEach((shard, commands) ->
+                        commands.forEach(one -> writes.add(calls.execute(new Route(shard, image), one))));
         return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> {
                     if (!plan.isComplete()

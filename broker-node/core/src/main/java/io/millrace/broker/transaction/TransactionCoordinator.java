@@ -8,6 +8,7 @@ import io.millrace.broker.coordinator.CoordinatorRuntime;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.name.GroupName;
@@ -73,7 +74,7 @@ public final class TransactionCoordinator {
                 calls,
                 completion,
                 stats,
-                shard -> new TransactionSweep(shard, partitions::home, calls, stats, limits.producerExpiry()),
+                shard -> new TransactionSweep(shard, CallTarget::home, calls, stats, limits.producerExpiry()),
                 sweeper);
         new CoordinatorRuntime("transactions", thread, shards, recovery).start();
     }
@@ -123,7 +124,7 @@ public final class TransactionCoordinator {
             QualifiedName name, ProducerEpoch producer, Mode mode, List<PartitionId> added) {
         int count = Math.min(added.size(), TransactionCommand.PARTITIONS_AT_ONCE);
         CompletableFuture<TransactionTag> first = calls.execute(
-                        () -> partitions.home(name),
+                        CallTarget.home(name),
                         new AddParticipants(
                                 name.key(),
                                 producer,
@@ -156,7 +157,8 @@ public final class TransactionCoordinator {
         return checked(
                 caller,
                 id,
-                name -> calls.blocking(places.get(0).shard().id(), () -> openIn(places, name, producer))
+                name -> calls.scope()
+                        .supply(() -> openIn(places, name, producer))
                         .thenCompose(open -> open.isPresent()
                                 ? CompletableFuture.completedFuture(open.get())
                                 : add(

@@ -1,5 +1,7 @@
 package io.millrace.broker.transaction;
 
+import io.millrace.broker.metadata.routing.CallTarget;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Partition;
@@ -18,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.ToIntFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,7 +42,7 @@ final class TransactionSweep {
     private static final int IDS_AT_ONCE = 64;
 
     private final Shard shard;
-    private final ToIntFunction<QualifiedName> homes;
+    private final Function<QualifiedName, CallTarget> homes;
     private final ShardCalls calls;
     private final TransactionStats stats;
     private final long idExpiryMicros;
@@ -49,7 +51,7 @@ final class TransactionSweep {
 
     TransactionSweep(
             Shard shard,
-            ToIntFunction<QualifiedName> homes,
+            Function<QualifiedName, CallTarget> homes,
             ShardCalls calls,
             TransactionStats stats,
             Duration idExpiry) {
@@ -102,7 +104,7 @@ final class TransactionSweep {
 
     private void expire(long before, List<String> ids, List<ProducerKey> fences) {
         if (!ids.isEmpty() || !fences.isEmpty()) {
-            calls.here(shard, new ExpireTransactions(before, ids, fences)).join();
+            calls.await(calls.here(shard, new ExpireTransactions(before, ids, fences)));
         }
     }
 
@@ -116,12 +118,12 @@ final class TransactionSweep {
                         row,
                         checks.computeIfAbsent(
                                 new CheckTransaction(tag.id(), row.key().producerId(), tag.number()),
-                                check -> calls.execute(() -> homes.applyAsInt(QualifiedName.ofKey(tag.id())), check)));
+                                check -> calls.execute(homes.apply(QualifiedName.ofKey(tag.id())), check)));
             }
         }
         suspects.forEach((row, check) -> {
-            if (check.handle((answer, failure) -> failure == null && !answer.wasActive())
-                    .join()) {
+            ItemResult<TransactionChecked> answer = ItemResult.attempt(() -> calls.await(check));
+            if (answer.fault() == null && !answer.get().wasActive()) {
                 abort(row);
             }
         });
@@ -137,8 +139,8 @@ final class TransactionSweep {
                         .equals(row.state())) {
             return; // it has ended during the check
         }
-        calls.here(shard, new WriteMarkers(key.producerId(), tag.number(), false, List.of(partition.id())))
-                .join();
+        calls.await(
+                calls.here(shard, new WriteMarkers(key.producerId(), tag.number(), false, List.of(partition.id()))));
         stats.hanging.increment();
         LOG.warn(
                 "Aborted transaction {} in partition {}, because its coordinator does not know it. Unless a lost majority was recovered, please report this as a bug.",

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.replication.Isolation;
@@ -32,7 +32,8 @@ final class FetchesTest {
         Partitions partitions = new Partitions(() -> ClusterImage.EMPTY, shard -> null, Routes.alone(1, shard -> null));
         Groups groups = new Groups(
                 partitions,
-                new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime),
+                new ShardCommands(
+                        partitions, 100, Router.standalone(partitions::image, System::nanoTime), System::nanoTime),
                 new Random(1));
         return new Fetches(
                 partitions,

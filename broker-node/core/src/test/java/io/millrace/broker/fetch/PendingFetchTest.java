@@ -7,7 +7,6 @@ import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Lane;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -20,6 +19,7 @@ import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.Namespace;
@@ -135,8 +135,8 @@ final class PendingFetchTest {
                     return shard;
                 },
                 Routes.alone(1, id -> shard.leadership()));
-        ShardCommands commands =
-                new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime);
+        ShardCommands commands = new ShardCommands(
+                partitions, 100, Router.standalone(partitions::image, System::nanoTime), System::nanoTime);
         fetches = new Fetches(
                 partitions,
                 new Groups(partitions, commands, new Random(1)),

@@ -5,7 +5,6 @@ import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.fetch.ReadResources;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.BrokerTransitions;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -17,6 +16,7 @@ import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.Namespace;
@@ -78,7 +78,8 @@ final class OneShard implements AutoCloseable {
         led.start(LocalReplicatedLog.open(log, led.machine(), 1, Hook.NONE));
         Partitions partitions = new Partitions(
                 OneShard::image, id -> id == SHARD ? led : null, Routes.alone(1, id -> led.leadership()));
-        commands = new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime);
+        commands = new ShardCommands(
+                partitions, 100, Router.standalone(partitions::image, System::nanoTime), System::nanoTime);
         Groups known = new Groups(partitions, commands, new Random(1));
         Time time = Time.of(InstantSource.system(), nanos::get);
         groups = GroupCore.of(

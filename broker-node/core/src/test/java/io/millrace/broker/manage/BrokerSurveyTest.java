@@ -4,23 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.MethodDescriptor;
 import io.millrace.broker.cluster.LeaderTable;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.quota.QuotaSet;
+import io.millrace.broker.metadata.routing.Router;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class BrokerSurveyTest {
     @Test
     void anUnreachableBrokerIsReportedAsMissingWithoutACall() {
-        LeaderClient leaders = LeaderClient.standalone(() -> 0);
+        Router router = Router.standalone(() -> ClusterImage.EMPTY, () -> 0);
         ClusterImage image = withBrokers(Formats.THIRD, 1, 2, 3);
-        BrokerSurvey survey = new BrokerSurvey(() -> image, leaders, broker -> broker != 2, () -> 0);
+        BrokerSurvey survey = new BrokerSurvey(() -> image, router, broker -> broker != 2, () -> 0);
 
         BrokerSurvey.Answers<Integer> answers = survey.run(broker -> List.of(broker));
 
@@ -40,13 +41,15 @@ class BrokerSurveyTest {
     private static BrokerSurvey surveyOfBrokerTwo(int formats) {
         PeerTransport unused = new PeerTransport() {
             @Override
-            public <Q, A> A call(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+            public <Q, A> CompletableFuture<A> call(
+                    int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
                 throw new AssertionError("The questions of this test make no calls");
             }
         };
         return new BrokerSurvey(
                 () -> withBrokers(formats, 1, 2, 3),
-                LeaderClient.inCluster(2, new LeaderTable(), unused, () -> 0),
+                Router.inCluster(
+                        2, new LeaderTable(), unused, broker -> true, () -> withBrokers(formats, 1, 2, 3), () -> 0),
                 broker -> true,
                 () -> 0);
     }

@@ -9,7 +9,6 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
@@ -27,6 +26,7 @@ import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.replica.TopicEntries;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.topic.PartitionReconciler;
@@ -138,8 +138,8 @@ final class TopicLifeCycleTest {
             shard.start(dataLogged);
             Partitions partitions = new Partitions(
                     metadata::image, id -> id == 1 ? shard : null, Routes.alone(1, id -> shard.leadership()));
-            ShardCommands commands =
-                    new ShardCommands(partitions, 100, LeaderClient.standalone(System::nanoTime), System::nanoTime);
+            ShardCommands commands = new ShardCommands(
+                    partitions, 100, Router.standalone(partitions::image, System::nanoTime), System::nanoTime);
             PartitionReconciler reconciler = new PartitionReconciler(
                     metadata,
                     partitions,
@@ -184,7 +184,8 @@ final class TopicLifeCycleTest {
             leaders.announced(ShardEntry.METADATA_SHARD, 1, 1);
             PeerTransport noPeers = new PeerTransport() {
                 @Override
-                public <Q, A> A call(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+                public <Q, A> CompletableFuture<A> call(
+                        int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
                     throw new AssertionError("this broker leads");
                 }
             };
@@ -200,7 +201,7 @@ final class TopicLifeCycleTest {
                         }
                         return change;
                     },
-                    LeaderClient.inCluster(1, leaders, noPeers, System::nanoTime),
+                    Router.inCluster(1, leaders, noPeers, broker -> true, view::image, System::nanoTime),
                     Duration.ofNanos(LONG_NANOS),
                     System::nanoTime);
             return new Topics(

@@ -30,12 +30,12 @@ class ParticipantWritesTest {
 
     @Test
     void theLastBatchesOfAPartitionCanBeRepeated() {
-        assertThat(refuse(63, 65, 66)).hasSize(3).allMatch(Retries::isRefusedForNow);
+        assertThat(refuse(63, 65, 66)).hasSize(3).allMatch(ShardCalls::isRefusedForNow);
         assertThat(unsent).extracting(Deque::size).containsExactly(7, 2);
     }
 
     @Test
     void aBatchThatWasOvertakenCannot() {
-        assertThat(refuse(65)).anyMatch(fault -> !Retries.isRefusedForNow(fault));
+        assertThat(refuse(65)).anyMatch(fault -> !ShardCalls.isRefusedForNow(fault));
     }
 }

@@ -11,7 +11,9 @@ import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
+import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.Namespace;
 import io.millrace.replication.ShardRig;
 import io.millrace.replication.TestBatches;
@@ -60,7 +62,11 @@ class TransactionCompletionTest {
                 Routes.alone(1, shard -> home.shard.leadership()));
         completion = new TransactionCompletion(
                 partitions,
-                new ShardCalls(partitions, null, null, Runnable::run, home.time),
+                new ShardCalls(
+                        new ShardCommands(
+                                partitions, 1, Router.standalone(partitions::image, home.time::getAsLong), home.time),
+                        null,
+                        Runnable::run),
                 new CoordinatorThread(thread, Time.system(), home.time),
                 new TransactionStats());
 

@@ -4,8 +4,11 @@ import static io.millrace.replication.ShardRig.P0;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
+import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.replication.ShardRig;
 import io.millrace.replication.TestBatches;
 import io.millrace.replication.state.NewBatch;
@@ -30,8 +33,12 @@ class TransactionSweepTest {
             TransactionStats stats = new TransactionStats();
             TransactionSweep sweep = new TransactionSweep(
                     rig.shard,
-                    name -> 0,
-                    new ShardCalls(partitions, null, null, Runnable::run, rig.time),
+                    name -> CallTarget.shard(0),
+                    new ShardCalls(
+                            new ShardCommands(
+                                    partitions, 1, Router.standalone(partitions::image, rig.time::getAsLong), rig.time),
+                            null,
+                            Runnable::run),
                     stats,
                     Duration.ofHours(1));
             rig.execute(new InitTransactions("hanging", ProducerEpoch.NONE, 1, 1));

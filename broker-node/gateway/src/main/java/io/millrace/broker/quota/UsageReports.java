@@ -1,6 +1,5 @@
 package io.millrace.broker.quota;
 
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
@@ -9,6 +8,7 @@ import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.quota.QuotaKind;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.PeerServiceGrpc;
@@ -40,7 +40,7 @@ public final class UsageReports {
     private final int self;
     private final QuotaManager quotas;
     private final Partitions partitions;
-    private final LeaderClient brokers;
+    private final Router brokers;
     private final Executor senders;
 
     /** The brokers to which a report is in transit. They are skipped, so one that hangs occupies one thread. */
@@ -50,7 +50,7 @@ public final class UsageReports {
     private boolean limitsStorage;
     private long rounds;
 
-    public UsageReports(int self, QuotaManager quotas, Partitions partitions, LeaderClient brokers, Executor senders) {
+    public UsageReports(int self, QuotaManager quotas, Partitions partitions, Router brokers, Executor senders) {
         this.self = self;
         this.quotas = quotas;
         this.partitions = partitions;

@@ -7,8 +7,8 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.core.Core;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.ErrorCode;
@@ -45,12 +45,12 @@ public final class ExpectedTopics {
                 .setNamespace(namespace.name())
                 .addAllTopics(names)
                 .build();
-        LeaderClient leaders = core.topics().commands().leaders();
+        Router router = core.topics().commands().router();
         long deadline = core.topics().nanos().getAsLong() + TIMEOUT.toNanos();
         try {
-            return leaders.call(
+            return router.call(
                             METADATA_SHARD,
-                            leaders.failover(deadline),
+                            router.failover(deadline),
                             PeerServiceGrpc.getExpectedTopicsMethod(),
                             request)
                     .getTopicsList();

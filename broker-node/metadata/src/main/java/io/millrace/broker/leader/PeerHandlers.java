@@ -4,6 +4,7 @@ import io.grpc.MethodDescriptor;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -11,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * starts. A handler never forwards a call: on a broker that does not lead the shard, it fails with NOT_LEADER. Thread safe.
  */
 public final class PeerHandlers {
-    private final Map<String, Handler<?, ?>> handlers = new ConcurrentHashMap<>();
+    private final Map<String, AsyncHandler<?, ?>> handlers = new ConcurrentHashMap<>();
     private volatile boolean isComplete;
 
     /** Answers a call. May block until the deadline, and throw {@link io.millrace.error.FaultException}. */
@@ -19,7 +20,18 @@ public final class PeerHandlers {
         A handle(Q request, long deadlineNanos);
     }
 
+    /** Answers a call without holding a thread while it waits. It may read the disk, and throw its fault. */
+    public interface AsyncHandler<Q, A> {
+        CompletableFuture<A> handle(Q request, CallScope scope);
+    }
+
     public <Q, A> void register(MethodDescriptor<Q, A> method, Handler<Q, A> handler) {
+        registerAsync(
+                method,
+                (request, scope) -> CompletableFuture.completedFuture(handler.handle(request, scope.deadlineNanos())));
+    }
+
+    public <Q, A> void registerAsync(MethodDescriptor<Q, A> method, AsyncHandler<Q, A> handler) {
         if (handlers.putIfAbsent(method.getFullMethodName(), handler) != null) {
             throw new IllegalStateException(method.getFullMethodName() + " already has a handler");
         }
@@ -33,11 +45,11 @@ public final class PeerHandlers {
         isComplete = true;
     }
 
-    /** Runs the handler of a method on the calling thread. */
-    public <Q, A> A call(MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+    /** Starts the handler of a method on the calling thread, which it may block. */
+    public <Q, A> CompletableFuture<A> call(MethodDescriptor<Q, A> method, Q request, CallScope scope) {
         boolean hasStarted = isComplete;
         @SuppressWarnings("unchecked") // register() accepts only a handler with the types of its method
-        Handler<Q, A> handler = (Handler<Q, A>) handlers.get(method.getFullMethodName());
+        AsyncHandler<Q, A> handler = (AsyncHandler<Q, A>) handlers.get(method.getFullMethodName());
         if (handler == null) {
             String name = method.getBareMethodName();
             throw hasStarted
@@ -50,6 +62,6 @@ public final class PeerHandlers {
                             "",
                             "The broker is starting, and does not serve " + name + " yet. Try again.");
         }
-        return handler.handle(request, deadlineNanos);
+        return handler.handle(request, scope);
     }
 }

@@ -6,11 +6,9 @@ import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,15 +22,19 @@ public final class Retry {
 
     private final LeaderTable leaders;
     private final IntSupplier shard;
+    private final CallClock clock;
 
     /** The leader when the last attempt started. */
     private @Nullable Leader tried;
 
     private int count;
 
-    Retry(LeaderTable leaders, IntSupplier shard) {
+    /** @param count the number of retries that the operation has made already */
+    public Retry(LeaderTable leaders, IntSupplier shard, CallClock clock, int count) {
         this.leaders = leaders;
         this.shard = shard;
+        this.clock = clock;
+        this.count = count;
         this.tried = leaders.leader(shard.getAsInt());
     }
 
@@ -48,7 +50,8 @@ public final class Retry {
 
     /** Runs the next attempt on an executor, such as an event loop, after the delay. Does not block. */
     public void schedule(ScheduledExecutorService executor, Runnable attempt) {
-        CompletableFuture<Boolean> hasNewLeader = watchLeader();
+        CompletableFuture<Boolean> hasNewLeader = new CompletableFuture<>();
+        watchLeader(hasNewLeader);
         Runnable next = () -> {
             tried = leaders.leader(shard.getAsInt());
             attempt.run();
@@ -69,15 +72,18 @@ public final class Retry {
         });
     }
 
+    /** Returns a future that completes after the delay, or after {@code maxNanos}, on a thread that must not block. */
+    public CompletableFuture<Boolean> delay(long maxNanos) {
+        CompletableFuture<Boolean> timer = clock.after(Math.min(maxNanos, nextDelayNanos()));
+        watchLeader(timer);
+        return timer;
+    }
+
     /** Blocks for the delay, but for {@code maxNanos} at most. */
     public void await(long maxNanos) {
-        CompletableFuture<Boolean> hasNewLeader = watchLeader();
         try {
-            hasNewLeader.get(Math.min(maxNanos, nextDelayNanos()), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException | ExecutionException e) {
-            hasNewLeader.complete(false);
+            clock.await(delay(maxNanos));
         } catch (InterruptedException e) {
-            hasNewLeader.complete(false);
             Thread.currentThread().interrupt();
             throw Faults.unknown(
                     ErrorCode.UNKNOWN_OUTCOME,
@@ -94,10 +100,9 @@ public final class Retry {
         return Math.min(delay, MAX_DELAY_NANOS);
     }
 
-    /** Returns a future that completes with true when the shard has a new leader. Completing it ends the watch. */
-    private CompletableFuture<Boolean> watchLeader() {
+    /** Completes a future with true when the shard has a new leader. Any completion ends the watch. */
+    private void watchLeader(CompletableFuture<Boolean> hasNewLeader) {
         Leader before = tried;
-        CompletableFuture<Boolean> hasNewLeader = new CompletableFuture<>();
         Runnable check = () -> {
             Leader now = leaders.leader(shard.getAsInt());
             if (now != null && now.broker() != LeaderTable.UNKNOWN && !now.equals(before)) {
@@ -107,6 +112,5 @@ public final class Retry {
         leaders.listen(check);
         var unused = hasNewLeader.thenRun(() -> leaders.unlisten(check));
         check.run(); // the leader may have changed during the attempt
-        return hasNewLeader;
     }
 }

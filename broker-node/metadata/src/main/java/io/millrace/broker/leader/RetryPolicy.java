@@ -29,7 +29,7 @@ public record RetryPolicy(
         return new RetryPolicy(isRetryable, deadlineNanos, searchDeadlineNanos, SHORT_ATTEMPT.toNanos());
     }
 
-    long attemptDeadline(long nowNanos) {
+    public long attemptDeadline(long nowNanos) {
         return nowNanos + Math.min(deadlineNanos - nowNanos, attemptTimeoutNanos);
     }
 }

@@ -3,7 +3,6 @@ package io.millrace.broker.controller;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.cluster.Peer;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -15,6 +14,7 @@ import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.metadata.replica.MetadataView;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.Leadership;
@@ -99,7 +99,7 @@ public final class ElectedMetadata implements AutoCloseable {
                     forwarded.incrementAndGet();
                     return replica.change(entry);
                 },
-                LeaderClient.standalone(System::nanoTime),
+                Router.standalone(() -> ClusterImage.EMPTY, System::nanoTime),
                 TIMEOUT,
                 System::nanoTime);
     }

@@ -15,7 +15,7 @@ final class RetryTest {
 
     private final EmbeddedChannel loop = new EmbeddedChannel();
     private final LeaderTable leaders = new LeaderTable();
-    private final Retry retry = new Retry(leaders, () -> SHARD);
+    private final Retry retry = new Retry(leaders, () -> SHARD, System::nanoTime, 0);
     private int attempts;
 
     @BeforeEach

@@ -70,7 +70,7 @@ public final class LinkController implements AutoCloseable {
                 "Offsets that the source of a promoted topic has beyond its promotion offsets");
         this.positionsAges = metrics.gauges(
                 "millrace.mirror.positions.age.seconds", "Time since a link last copied the offsets of all its groups");
-        PeerHandlers handlers = services.commands().leaders().handlers();
+        PeerHandlers handlers = services.commands().router().handlers();
         handlers.register(PeerServiceGrpc.getDescribeLinkMethod(), (request, deadline) -> describe(request));
         handlers.register(PeerServiceGrpc.getPromoteTopicsMethod(), (request, deadline) -> promote(request));
         handlers.register(PeerServiceGrpc.getFailoverWarningsMethod(), (request, deadline) -> warnings(request));

@@ -3,7 +3,6 @@ package io.millrace.mirror.control;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Lists;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
@@ -39,23 +38,23 @@ public final class PartitionStates {
     private static final int PARTITIONS_PER_CALL = 500;
 
     private final Router router;
+    private final Partitions replicas;
     private final Function<PartitionId, @Nullable MirrorProgress> live;
 
     /** @param live returns the progress of a partition that this broker is copying, which is newer than the stored one */
-    public PartitionStates(Router router, Function<PartitionId, @Nullable MirrorProgress> live) {
+    public PartitionStates(Router router, Partitions replicas, Function<PartitionId, @Nullable MirrorProgress> live) {
         this.router = router;
+        this.replicas = replicas;
         this.live = live;
-        router.leaders()
-                .handlers()
-                .register(PeerServiceGrpc.getMirrorStatesMethod(), (request, deadline) -> handle(request));
+        router.handlers().register(PeerServiceGrpc.getMirrorStatesMethod(), (request, deadline) -> handle(request));
     }
 
     /** Returns the partitions whose leaders respond, by number, for the id of each topic. */
     public Map<UUID, SortedMap<Integer, MirrorPartitionState>> of(List<Topic> topics) {
         Map<UUID, SortedMap<Integer, MirrorPartitionState>> states = new HashMap<>();
         topics.forEach(topic -> states.put(topic.id(), new TreeMap<>()));
-        var byShard = byShard(router.partitions().image(), topics);
-        long deadline = router.nanos().getAsLong() + TIMEOUT.toNanos();
+        var byShard = byShard(router.image(), topics);
+        long deadline = router.clock().getAsLong() + TIMEOUT.toNanos();
         Parallel.each(List.copyOf(byShard.keySet()), shard -> read(shard, byShard.get(shard), deadline)).stream()
                 .filter(result -> result.fault() == null)
                 .flatMap(result -> result.get().stream())
@@ -83,23 +82,22 @@ public final class PartitionStates {
     private List<MirrorPartitionState> read(
             int shard, List<MirrorStatesRequest.Partition> partitions, long firstDeadlineNanos) {
         long deadlineNanos = firstDeadlineNanos;
-        LeaderClient leaders = router.leaders();
         List<MirrorPartitionState> states = new ArrayList<>();
         for (List<MirrorStatesRequest.Partition> some : Lists.partition(partitions, PARTITIONS_PER_CALL)) {
             MirrorStatesRequest request = MirrorStatesRequest.newBuilder()
                     .setShard(shard)
                     .addAllPartitions(some)
                     .build();
-            states.addAll(leaders.call(
-                            shard, leaders.failover(deadlineNanos), PeerServiceGrpc.getMirrorStatesMethod(), request)
-                    .getPartitionsList());
-            deadlineNanos = router.nanos().getAsLong() + TIMEOUT.toNanos();
+            states.addAll(
+                    router.call(shard, router.failover(deadlineNanos), PeerServiceGrpc.getMirrorStatesMethod(), request)
+                            .getPartitionsList());
+            deadlineNanos = router.clock().getAsLong() + TIMEOUT.toNanos();
         }
         return states;
     }
 
     private MirrorStatesResponse handle(MirrorStatesRequest request) {
-        Shard led = router.partitions().shard(request.getShard());
+        Shard led = replicas.shard(request.getShard());
         MirrorStatesResponse.Builder response = MirrorStatesResponse.newBuilder();
         ItemResult.each(
                         request.getPartitionsList(),

@@ -2,13 +2,13 @@ package io.millrace.mirror.control;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.mirror.MirrorChanges;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.MirrorCommand;
@@ -94,7 +94,7 @@ public final class Promotion {
                 var unused = worker.inTurn(TURN_PATIENCE, () -> attempt(worker));
             }
         } catch (FaultException e) {
-            if (LeaderClient.isFailover(e.fault().code())
+            if (Router.isFailover(e.fault().code())
                     || (request.getAll() && mirrored().isEmpty())) {
                 throw e;
             }
@@ -276,7 +276,7 @@ public final class Promotion {
                         link.name(),
                         topics.get(i).qualifiedName(),
                         isFailover ? "failing over" : "promoting");
-            } else if (!isFailover && LeaderClient.isFailover(fault.code())) {
+            } else if (!isFailover && Router.isFailover(fault.code())) {
                 throw fault.asException(); // the caller repeats the promotion at the leader
             } else {
                 blockers.put(topics.get(i).name(), fault.message());

@@ -31,7 +31,7 @@ public final class SourceProbe {
         this.services = services;
         this.isReachable = isReachable;
         services.commands()
-                .leaders()
+                .router()
                 .handlers()
                 .register(PeerServiceGrpc.getProbeSourceMethod(), (request, deadline) -> handle(request));
     }
@@ -85,7 +85,7 @@ public final class SourceProbe {
                 .setSource(link.source())
                 .build();
         return services.commands()
-                .leaders()
+                .router()
                 .callBroker(
                         broker,
                         PeerServiceGrpc.getProbeSourceMethod(),

@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.mirror.MirrorCodec;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.name.QualifiedName;
@@ -51,21 +52,23 @@ public final class TargetReads {
     private static final int PARTITIONS_PER_CALL = 500;
 
     private final Router router;
+    private final Partitions replicas;
     private final TopicConfigs configs;
 
     private record OfShard(List<MirrorGroup> groups, List<MirrorPartitionOffsets> partitions) {}
 
-    public TargetReads(Router router, TopicConfigs configs) {
+    public TargetReads(Router router, Partitions replicas, TopicConfigs configs) {
         this.router = router;
+        this.replicas = replicas;
         this.configs = configs;
-        PeerHandlers handlers = router.leaders().handlers();
+        PeerHandlers handlers = router.handlers();
         handlers.register(PeerServiceGrpc.getMirrorGroupsMethod(), (request, deadline) -> handleGroups(request));
         handlers.register(PeerServiceGrpc.getMirrorOffsetsMethod(), (request, deadline) -> handleOffsets(request));
     }
 
     /** @param isThorough whether the effect of size limits is determined even where it is unlikely to matter */
     TargetGroups of(LinkEntry link, List<Topic> topics, boolean isThorough) {
-        ClusterImage image = router.partitions().image();
+        ClusterImage image = router.image();
         var byShard = PartitionStates.byShard(image, topics);
         List<MirrorGroup> groups = new ArrayList<>();
         List<MirrorPartitionOffsets> partitions = new ArrayList<>();
@@ -92,7 +95,7 @@ public final class TargetReads {
         List<MirrorGroup> groups = new ArrayList<>();
         while (true) {
             MirrorGroupsResponse page =
-                    router.leaders().call(shard, policy(), PeerServiceGrpc.getMirrorGroupsMethod(), request.build());
+                    router.call(shard, policy(), PeerServiceGrpc.getMirrorGroupsMethod(), request.build());
             groups.addAll(page.getGroupsList());
             if (!page.getHasMore()) {
                 return groups;
@@ -111,7 +114,7 @@ public final class TargetReads {
                     .setIsThorough(isThorough)
                     .build();
             MirrorOffsetsResponse page =
-                    router.leaders().call(shard, policy(), PeerServiceGrpc.getMirrorOffsetsMethod(), request);
+                    router.call(shard, policy(), PeerServiceGrpc.getMirrorOffsetsMethod(), request);
             partitions.addAll(page.getPartitionsList());
             next += page.getCovered();
         }
@@ -119,11 +122,11 @@ public final class TargetReads {
     }
 
     private RetryPolicy policy() {
-        return router.leaders().failover(router.nanos().getAsLong() + TIMEOUT.toNanos());
+        return router.failover(router.clock().getAsLong() + TIMEOUT.toNanos());
     }
 
     private MirrorGroupsResponse handleGroups(MirrorGroupsRequest request) {
-        GroupReads reads = router.partitions().shard(request.getShard()).groups();
+        GroupReads reads = replicas.shard(request.getShard()).groups();
         LinkEntry link = MirrorCodec.link(request.getLink());
         NavigableMap<String, Group> matching = new TreeMap<>();
         for (Group group : reads.all()) {
@@ -135,7 +138,7 @@ public final class TargetReads {
             }
         }
         MirrorGroupsResponse.Builder response = MirrorGroupsResponse.newBuilder();
-        long beganNanos = router.nanos().getAsLong();
+        long beganNanos = router.clock().getAsLong();
         int bytes = 0;
         for (var group : (request.hasAfter() ? matching.tailMap(request.getAfter(), false) : matching).entrySet()) {
             MirrorGroup described = describe(reads, group.getKey(), group.getValue());
@@ -149,7 +152,7 @@ public final class TargetReads {
     }
 
     private boolean isFull(int bytes, long beganNanos) {
-        return bytes > PAGE_BYTES || router.nanos().getAsLong() - beganNanos > PAGE_TIME.toNanos();
+        return bytes > PAGE_BYTES || router.clock().getAsLong() - beganNanos > PAGE_TIME.toNanos();
     }
 
     private static MirrorGroup describe(GroupReads reads, String name, Group group) {
@@ -167,10 +170,10 @@ public final class TargetReads {
     }
 
     private MirrorOffsetsResponse handleOffsets(MirrorOffsetsRequest request) {
-        Shard led = router.partitions().shard(request.getShard());
-        ClusterImage image = router.partitions().currentImage("link");
+        Shard led = replicas.shard(request.getShard());
+        ClusterImage image = replicas.currentImage("link");
         MirrorOffsetsResponse.Builder response = MirrorOffsetsResponse.newBuilder();
-        long beganNanos = router.nanos().getAsLong();
+        long beganNanos = router.clock().getAsLong();
         int bytes = 0;
         for (MirrorStatesRequest.Partition wanted : request.getPartitionsList()) {
             response.setCovered(response.getCovered() + 1);

@@ -7,13 +7,13 @@ import com.google.common.collect.Maps;
 import io.millrace.broker.access.Rule;
 import io.millrace.broker.controller.ElectedMetadata;
 import io.millrace.broker.controller.ElectedMetadata.Successor;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.TopicRetention;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.topic.TopicConfigs;
@@ -104,7 +104,8 @@ class LinkWorkersTest {
         LongSupplier nanos = System::nanoTime;
         Random random = new Random(1);
         Partitions partitions = new Partitions(metadata::image, id -> null, Routes.alone(1, id -> Leadership.none(1)));
-        ShardCommands commands = new ShardCommands(partitions, 1, LeaderClient.standalone(nanos), nanos);
+        ShardCommands commands =
+                new ShardCommands(partitions, 1, Router.standalone(partitions::image, nanos::getAsLong), nanos);
         TopicConfigs configs = new TopicConfigs(1 << 20, TopicRetention.defaults(Duration.ZERO, 0));
         Topics.Limits limits = new Topics.Limits(1, Placement.RANGES, 10, 10, 1 << 20);
         return new LinkServices(
@@ -112,8 +113,8 @@ class LinkWorkersTest {
                 new QueueAdmin(metadata.shared(), partitions, commands, random, nanos),
                 null,
                 new SourceFiles(directory, options -> new EmptyTopics(source), configs, Time.system()),
-                new PartitionStates(commands.router(), partition -> null),
-                new TargetReads(commands.router(), configs),
+                new PartitionStates(commands.router(), partitions, partition -> null),
+                new TargetReads(commands.router(), partitions, configs),
                 random,
                 Time.system(),
                 nanos);

@@ -3,7 +3,6 @@ package io.millrace.broker.member;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.controller.ControllerRuntime;
 import io.millrace.broker.copy.ReplicaCopies;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -12,6 +11,7 @@ import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
@@ -75,7 +75,7 @@ public final class ActiveMember implements AutoCloseable {
     /**
      * @param leadership to change the placement of replicas
      * @param failedSteps counts the steps of replica placement that fail
-     * @param leaders receives the handlers of this member
+     * @param router receives the handlers of this member
      */
     public ActiveMember(
             Membership membership,
@@ -85,7 +85,7 @@ public final class ActiveMember implements AutoCloseable {
             MetadataLeadership leadership,
             TaskFailures failedSteps,
             QueueDispatch queues,
-            LeaderClient leaders,
+            Router router,
             ReplicaCheck replicaCheck,
             LongSupplier nanos,
             Executor executor) {
@@ -95,13 +95,13 @@ public final class ActiveMember implements AutoCloseable {
         this.nanos = nanos;
         int self = membership.self().broker();
         LeaderTransfers transfers = new LeaderTransfers(own, queues);
-        new ReplicaCalls(membership.self(), own, transfers, copies, view, nanos).register(leaders.handlers());
-        this.calls = new MemberCalls(membership, own, leaders.handlers(), replicaCheck, this::moveFailures, nanos);
+        new ReplicaCalls(membership.self(), own, transfers, copies, view, nanos).register(router.handlers());
+        this.calls = new MemberCalls(membership, own, router.handlers(), replicaCheck, this::moveFailures, nanos);
         this.follower = new MetadataFollower(
                 membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaImage);
         this.catchUp = new CatchUp(own, self);
         this.balance = new LeaderBalance(self, own, transfers, view::image, this::status, nanos);
-        this.raftAddresses = new RaftAddressUpdate(membership, own, leaders, nanos);
+        this.raftAddresses = new RaftAddressUpdate(membership, own, router, nanos);
         this.search = new LeaderSearch(
                 self,
                 new AddressSearch(membership.member(), membership.book(), membership.peers(), executor, nanos),
@@ -124,8 +124,7 @@ public final class ActiveMember implements AutoCloseable {
                 executor,
                 nanos);
         this.placement = new ControllerRuntime<>(
-                leadership,
-                term -> new PlacementLoop(term, inspector::statuses, leaders, executor, failedSteps, nanos));
+                leadership, term -> new PlacementLoop(term, inspector::statuses, router, executor, failedSteps, nanos));
     }
 
     /**
@@ -148,10 +147,10 @@ public final class ActiveMember implements AutoCloseable {
         Set<Integer> shards = new HashSet<>(view.image().shards().keySet());
         shards.addAll(own.shards().ids());
         Set<Integer> brokers = shards.stream().flatMap(this::possibleLeaders).collect(Collectors.toSet());
-        Map<Integer, ReplicaState> leaders =
+        Map<Integer, ReplicaState> router =
                 BrokerStatus.leaders(inspector.statusesOf(brokers).values());
-        reports.update(leaders, shards);
-        catchUp.observe(leaders);
+        reports.update(router, shards);
+        catchUp.observe(router);
     }
 
     /** A shard may have a leader that this broker's replica does not know. */

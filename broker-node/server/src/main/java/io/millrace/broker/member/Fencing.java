@@ -5,6 +5,7 @@ import io.millrace.broker.host.RecoveryFiles;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.RecoveryChanges;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.common.Threads;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.util.HashSet;
@@ -34,14 +35,19 @@ public final class Fencing {
     public Fencing(Membership membership, RecoveryFiles files) {
         this.membership = membership;
         this.lostDirectories = files.lostDirectories();
-        this.refusal = membership.peers().outdated().thenApply(fault -> {
-            try {
-                files.fence();
-            } catch (FaultException e) {
-                LOG.warn("Failed to mark the data directory as outdated: {}", e.getMessage());
-            }
-            return fault;
-        });
+        this.refusal = membership
+                .peers()
+                .outdated()
+                .thenApplyAsync(
+                        fault -> {
+                            try {
+                                files.fence();
+                            } catch (FaultException e) {
+                                LOG.warn("Failed to mark the data directory as outdated: {}", e.getMessage());
+                            }
+                            return fault;
+                        },
+                        task -> Threads.daemon("fencing", task).start());
     }
 
     /** Faults: STALE_BROKER if a broker has refused this broker's directory. */

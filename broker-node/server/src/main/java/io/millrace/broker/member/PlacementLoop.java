@@ -2,13 +2,13 @@ package io.millrace.broker.member;
 
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.controller.Controller;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.load.LoadSurvey;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.metadata.replica.PlacementUpdate;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.peer.StatusCodec;
@@ -76,7 +76,7 @@ final class PlacementLoop implements Controller {
 
     private final MetadataTerm term;
     private final Function<ClusterImage, Map<Integer, BrokerStatus>> statuses;
-    private final LeaderClient brokers;
+    private final Router brokers;
     private final Executor executor;
     private final TaskFailures failedSteps;
     private final LongSupplier nanos;
@@ -87,7 +87,7 @@ final class PlacementLoop implements Controller {
     PlacementLoop(
             MetadataTerm term,
             Function<ClusterImage, Map<Integer, BrokerStatus>> statuses,
-            LeaderClient brokers,
+            Router brokers,
             Executor executor,
             TaskFailures failedSteps,
             LongSupplier nanos) {
@@ -354,7 +354,7 @@ final class PlacementLoop implements Controller {
     }
 
     /** Returns the client for the next call of a step. A step that was planned in a term makes no call after it. */
-    private LeaderClient brokers() {
+    private Router brokers() {
         term.check();
         return brokers;
     }

@@ -2,7 +2,7 @@ package io.millrace.broker.member;
 
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.Peer;
-import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.peer.StatusCodec;
@@ -29,11 +29,11 @@ final class RaftAddressUpdate {
 
     private final Membership membership;
     private final OwnReplicas own;
-    private final LeaderClient brokers;
+    private final Router brokers;
     private final LongSupplier nanos;
     private final Set<Integer> unchecked;
 
-    RaftAddressUpdate(Membership membership, OwnReplicas own, LeaderClient brokers, LongSupplier nanos) {
+    RaftAddressUpdate(Membership membership, OwnReplicas own, Router brokers, LongSupplier nanos) {
         this.membership = membership;
         this.own = own;
         this.brokers = brokers;

@@ -1,13 +1,14 @@
 package io.millrace.broker.peer;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ClientCalls;
 import io.millrace.broker.cluster.Address;
 import io.millrace.broker.cluster.CertificateAdvice;
 import io.millrace.broker.cluster.Forming;
@@ -15,6 +16,7 @@ import io.millrace.broker.cluster.Member;
 import io.millrace.broker.cluster.OutdatedDirectory;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.forward.ChannelPool;
+import io.millrace.broker.forward.UnaryCall;
 import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.tls.PeerTls;
@@ -36,7 +38,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -48,6 +53,9 @@ import org.jspecify.annotations.Nullable;
 /** Calls the cluster ports of the other brokers. Every call has a deadline, and faults as in {@link PeerTransport}. Thread safe. */
 public final class PeerClient implements PeerTransport, AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 8 << 20;
+
+    /** The limit for each broker. Callers that send records have reserved the memory for them. */
+    private static final int MAX_PENDING_CALLS = 10_000;
     /** Timeout for another broker to make a checkpoint, or to read a segment file. */
     private static final long CHECKPOINT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
@@ -59,6 +67,7 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
     private final PeerTls tls;
     private final LongSupplier nanos;
     private final ChannelPool channels;
+    private final Map<Integer, Semaphore> callSlots = new ConcurrentHashMap<>();
     private final CompletableFuture<Fault> outdated = new CompletableFuture<>();
     private final Context.CancellableContext copies = Context.ROOT.withCancellation();
 
@@ -169,17 +178,26 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
     }
 
     @Override
-    public <Q, A> A call(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
-        return call(
-                broker,
-                deadlineNanos,
-                stub -> ClientCalls.blockingUnaryCall(stub.getChannel(), method, stub.getCallOptions(), request));
+    public <Q, A> CompletableFuture<A> call(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+        Semaphore slots = callSlots.computeIfAbsent(broker, any -> new Semaphore(MAX_PENDING_CALLS));
+        if (!slots.tryAcquire()) {
+            return CompletableFuture.failedFuture(Faults.unavailable(
+                    "broker/" + broker, "Too many calls are waiting for broker " + broker + ". Try again."));
+        }
+        CallOptions options = CallOptions.DEFAULT
+                .withExecutor(MoreExecutors.directExecutor())
+                .withDeadlineAfter(deadlineNanos - nanos.getAsLong(), TimeUnit.NANOSECONDS);
+        return UnaryCall.start(
+                        Context.ROOT,
+                        () -> channel(broker).newCall(method, options),
+                        request,
+                        failure -> noted(PeerErrors.fault(broker, failure)))
+                .whenComplete((response, failure) -> slots.release());
     }
 
     /** Returns the status of another broker, with its replicas. */
     public BrokerStatus status(int broker, long deadlineNanos) {
-        return StatusCodec.decode(
-                call(broker, PeerServiceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance(), deadlineNanos));
+        return StatusCodec.decode(call(broker, deadlineNanos, stub -> stub.status(StatusRequest.getDefaultInstance())));
     }
 
     /** Makes another broker create a checkpoint of its replica. Each call for its files has its own deadline. */

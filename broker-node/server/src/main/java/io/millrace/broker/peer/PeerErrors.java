@@ -26,7 +26,7 @@ final class PeerErrors {
         this.codec = new FaultCodec(brokerId);
     }
 
-    StatusRuntimeException exception(RuntimeException failure) {
+    StatusRuntimeException exception(Throwable failure) {
         if (failure instanceof StatusRuntimeException already) {
             return already;
         }

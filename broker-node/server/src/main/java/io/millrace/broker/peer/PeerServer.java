@@ -28,7 +28,8 @@ public final class PeerServer implements AutoCloseable {
     /** The largest request is an import of a reassignment: some small extents, and then the largest one. */
     private static final int MAX_MESSAGE_BYTES = BrokerConfig.Limits.LARGEST_BATCH_BYTES + (8 << 20);
 
-    private static final int MAX_CALLS_PER_CONNECTION = 64;
+    /** Commands that wait for one shard hold no threads, and must leave room for the calls to other shards. */
+    private static final int MAX_CALLS_PER_CONNECTION = 1_024;
 
     private final PeerErrors errors;
     private final MetadataWatchers watchers;
@@ -62,7 +63,8 @@ public final class PeerServer implements AutoCloseable {
                 .intercept(new PeerGate(peers.errors, () -> peers.self, () -> peers.calls))
                 .intercept(peers.callers)
                 .intercept(new CallerCertificate(tls))
-                .addService(new PeerService(() -> peers.self, () -> peers.calls, peers.watchers, peers.errors, nanos)
+                .addService(new PeerService(
+                                () -> peers.self, () -> peers.calls, peers.watchers, peers.errors, executor, nanos)
                         .definition())
                 .build();
         try {

@@ -10,8 +10,10 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.cluster.Member;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.verify.CheckSink;
 import io.millrace.common.Faults;
+import io.millrace.common.Futures;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.CheckReplicaPart;
 import io.millrace.internal.v1.CheckReplicaRequest;
@@ -23,6 +25,8 @@ import io.millrace.internal.v1.ReadExtentPart;
 import io.millrace.internal.v1.ReadExtentRequest;
 import io.millrace.internal.v1.WatchMetadataRequest;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -37,6 +41,7 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     private final Supplier<@Nullable LocalMember> calls;
     private final MetadataWatchers watchers;
     private final PeerErrors errors;
+    private final Executor executor;
     private final LongSupplier nanos;
 
     PeerService(
@@ -44,7 +49,9 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
             Supplier<@Nullable LocalMember> calls,
             MetadataWatchers watchers,
             PeerErrors errors,
+            Executor executor,
             LongSupplier nanos) {
+        this.executor = executor;
         this.self = self;
         this.calls = calls;
         this.watchers = watchers;
@@ -66,20 +73,23 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
         }
         return ServerMethodDefinition.create(
                 method,
-                ServerCalls.asyncUnaryCall((request, responses) ->
-                        answer(responses, () -> calls().handlers().call(method, request, deadline()))));
+                ServerCalls.asyncUnaryCall((request, responses) -> answer(
+                        responses,
+                        () -> calls().handlers()
+                                .call(method, request, new CallScope(executor, nanos::getAsLong, deadline())))));
     }
 
-    private <A> void answer(StreamObserver<A> responses, Supplier<A> call) {
-        A response;
-        try {
-            response = call.get();
-        } catch (RuntimeException e) {
-            responses.onError(errors.exception(e));
-            return;
-        }
-        responses.onNext(response);
-        responses.onCompleted();
+    private <A> void answer(StreamObserver<A> responses, Supplier<CompletableFuture<A>> call) {
+        var unused = CompletableFuture.completedFuture(call)
+                .thenCompose(Supplier::get)
+                .whenComplete((response, failure) -> {
+                    if (failure == null) {
+                        responses.onNext(response);
+                        responses.onCompleted();
+                    } else {
+                        responses.onError(errors.exception(Futures.unwrap(failure)));
+                    }
+                });
     }
 
     private LocalMember calls() {
@@ -113,10 +123,10 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
             if (refusal != null) {
                 throw refusal.asException();
             }
-            return HelloResponse.newBuilder()
+            return CompletableFuture.completedFuture(HelloResponse.newBuilder()
                     .setProtocol(PeerServer.PROTOCOL)
                     .setMember(MemberCodec.encode(self.get()))
-                    .build();
+                    .build());
         });
     }
 

@@ -25,7 +25,7 @@ public record BalanceParts(BalanceAdmin admin, BrokerChanges brokerChanges) {
         Core core = built.core();
         BrokerConfig.Copies config = host.config().copies();
         Timing timing = new Timing(config.balanceDelay().toMillis());
-        LoadSurvey survey = new LoadSurvey(role.leaders(), role::isReachable, host.nanos());
+        LoadSurvey survey = new LoadSurvey(role.router(), role::isReachable, host.nanos());
         ShardCount count = role.shardCount();
         Consumer<List<Metrics.Labelled>> gauges = host.metrics()
                 .gauges(
@@ -46,7 +46,7 @@ public record BalanceParts(BalanceAdmin admin, BrokerChanges brokerChanges) {
             return new Capacity.Disk(usable - Math.max(keptFree, reserve), usable - reserve);
         };
         new LocalLoad(core.partitions(), built.reassignments()::progress, disk, timing, host.nanos())
-                .register(role.leaders().handlers(), balancer);
+                .register(role.router().handlers(), balancer);
         tasks.every("balancer", BalanceLoop.TICK, balancer.task(BalanceLoop::tick));
         BalanceActions requested = new BalanceActions(core.metadata());
         return new BalanceParts(

@@ -12,7 +12,6 @@ import io.millrace.broker.fetch.ReadLeases;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.OpenShards;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.member.ActiveMember;
 import io.millrace.broker.member.Fencing;
@@ -23,6 +22,7 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.replica.MetadataLeadership;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.ClusterHealth;
@@ -53,7 +53,7 @@ final class ClusterMember implements ClusterRole {
     private final Fencing fencing;
     private final OwnReplicas own;
     private final ReplicaCopies copies;
-    private final LeaderClient leaders;
+    private final Router router;
 
     /** Set by {@link #activate}. Storage maintenance and the core run before that, and use it through this role. */
     private volatile @Nullable ActiveMember active;
@@ -64,7 +64,13 @@ final class ClusterMember implements ClusterRole {
         this.membership = membership;
         this.own = own;
         this.copies = copies;
-        this.leaders = LeaderClient.inCluster(host.brokerId(), membership.leaders(), membership.peers(), host.nanos());
+        this.router = Router.inCluster(
+                host.brokerId(),
+                membership.leaders(),
+                membership.peers(),
+                membership::isConnected,
+                host.view()::image,
+                host.nanos()::getAsLong);
     }
 
     static ClusterMember join(Host host, ShardOpening opening) {
@@ -164,7 +170,7 @@ final class ClusterMember implements ClusterRole {
     @Override
     public MetadataShard metadata() {
         return MetadataShard.inCluster(
-                host.view(), this::changeAsLeader, leaders, CoreParts.METADATA_TIMEOUT, host.nanos());
+                host.view(), this::changeAsLeader, router, CoreParts.METADATA_TIMEOUT, host.nanos());
     }
 
     @Override
@@ -193,8 +199,8 @@ final class ClusterMember implements ClusterRole {
     }
 
     @Override
-    public LeaderClient leaders() {
-        return leaders;
+    public Router router() {
+        return router;
     }
 
     @Override
@@ -234,7 +240,7 @@ final class ClusterMember implements ClusterRole {
                         metadataLeadership(),
                         host.scheduler().failures("placement"),
                         core.queues().dispatch(),
-                        leaders,
+                        router,
                         built.replicaCheck(),
                         host.nanos(),
                         requests));
@@ -250,7 +256,7 @@ final class ClusterMember implements ClusterRole {
             }
         });
         if (host.config().copies().hasFollowerReads()) {
-            ReadLeases leases = new ReadLeases(core.partitions(), leaders, requests, host.nanos());
+            ReadLeases leases = new ReadLeases(core.partitions(), router, requests, host.nanos());
             leases.register();
             core.fetches().enableFollowerReads(leases);
             checks.every("read-leases", ReadLeases.RENEWAL, leases::renew);

@@ -5,11 +5,11 @@ import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.cluster.WallClocks;
 import io.millrace.broker.forward.Forwarding;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.replica.MetadataLeadership;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.ClusterHealth;
@@ -65,7 +65,7 @@ public sealed interface ClusterRole permits Standalone, ClusterMember {
     MetadataLeadership metadataLeadership();
 
     /** Returns the same client on each call. */
-    LeaderClient leaders();
+    Router router();
 
     /** Whether a broker is this one, or responds to its heartbeats. */
     boolean isReachable(int broker);

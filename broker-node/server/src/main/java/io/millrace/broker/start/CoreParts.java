@@ -13,7 +13,6 @@ import io.millrace.broker.fetch.ReadResources;
 import io.millrace.broker.group.GroupCore;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.ShardTimes;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.lifecycle.Changes;
 import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.login.PasswordChecks;
@@ -26,6 +25,7 @@ import io.millrace.broker.metadata.replica.ProducerIds;
 import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.metadata.topic.NamespaceAdmin;
 import io.millrace.broker.metadata.topic.PartitionReconciler;
@@ -79,7 +79,7 @@ import java.util.function.LongSupplier;
  */
 public record CoreParts(
         Core core,
-        LeaderClient leaders,
+        Router router,
         ShardCommands commands,
         ReplicaCheck replicaCheck,
         Reassignments reassignments,
@@ -95,7 +95,7 @@ public record CoreParts(
     private static final int TOPIC_THREADS = 16;
     private static final int DECLARE_THREADS = 4;
     private static final int MANAGEMENT_THREADS = 8;
-    private static final int TRANSACTION_THREADS = 32;
+    private static final int TRANSACTION_THREADS = 4;
     private static final int REASSIGNMENT_THREADS = 16;
 
     public static CoreParts build(Host host, ClusterRole role) {
@@ -127,7 +127,7 @@ public record CoreParts(
         Partitions partitions = new Partitions(view::image, shards::shard, role.routes());
         MetadataShard shared = role.metadata();
         ShardCommands toShards =
-                new ShardCommands(partitions, host.config().limits().groups(), role.leaders(), nanos);
+                new ShardCommands(partitions, host.config().limits().groups(), role.router(), nanos);
         LocalShards localShards = localShards(host.changes(), shards);
         RecordLoader loader = new RecordLoader(
                 admission,
@@ -193,7 +193,7 @@ public record CoreParts(
                 nanos,
                 environment.random());
         ReplicaCheck replicaCheck = new ReplicaCheck(shards::required, nanos);
-        new OwnErasures(shards, view::image, localShards::erasing, nanos).register(role.leaders());
+        new OwnErasures(shards, view::image, localShards::erasing, nanos).register(role.router());
         Authentication authentication = Authentication.build(host, shared, passwords, tasks);
         NamespaceAdmin namespaces = new NamespaceAdmin(shared, partitions);
         ProducerIds producerIds = new ProducerIds(shared);
@@ -255,7 +255,7 @@ public record CoreParts(
                         environment.time(),
                         nanos),
                 new Management(
-                        new BrokerSurvey(view::image, role.leaders(), role::isReachable, nanos),
+                        new BrokerSurvey(view::image, role.router(), role::isReachable, nanos),
                         host.sockets(),
                         namespaces,
                         topics,
@@ -264,30 +264,30 @@ public record CoreParts(
                 authentication.clientLogins(),
                 authentication.unready());
         BrokerMetrics.core(metrics, core, role.own());
-        QuotaParts.start(host, core, role.leaders());
+        QuotaParts.start(host, core, role.router());
         return new CoreParts(
                 core,
-                role.leaders(),
+                role.router(),
                 toShards,
                 replicaCheck,
-                reassignments(host, core, role.leaders()),
+                reassignments(host, core, role.router()),
                 calls,
                 readers,
                 timers,
                 tasks);
     }
 
-    private static Reassignments reassignments(Host host, Core core, LeaderClient leaders) {
+    private static Reassignments reassignments(Host host, Core core, Router router) {
         StartedParts parts = host.parts();
         LongSupplier nanos = host.nanos();
         Reassignments reassignments = new Reassignments(
                 new Reassignments.Services(
                         core.metadata(),
-                        leaders,
+                        router,
                         new Imports(
                                 core.appends(),
                                 core.admission(),
-                                leaders,
+                                router,
                                 host.config().copies().rate(),
                                 nanos),
                         core.queues().dispatch(),
@@ -312,8 +312,7 @@ public record CoreParts(
         stats.publish(host.metrics());
         ExecutorService sweeper = parts.pool("transaction-sweep", 1);
         Partitions partitions = appends.partitions();
-        ShardCalls calls = new ShardCalls(
-                partitions, commands, producerIds, parts.pool("transaction-calls", TRANSACTION_THREADS), host.nanos());
+        ShardCalls calls = new ShardCalls(commands, producerIds, parts.pool("transaction-steps", TRANSACTION_THREADS));
         CoordinatorThread thread =
                 new CoordinatorThread(parts.stateThread("transactions", Time.system()), Time.system(), host.nanos());
         TransactionCoordinator coordinator = new TransactionCoordinator(
@@ -323,9 +322,9 @@ public record CoreParts(
         return new NativeTransactions(
                 coordinator,
                 resolver,
-                new ParticipantWrites(partitions, appends, calls, commands.leaders()),
-                new NativeCommits(coordinator, partitions, calls, commands.leaders(), host.nanos()),
-                thread);
+                new ParticipantWrites(partitions, appends, calls),
+                new NativeCommits(coordinator, commands.router()),
+                calls);
     }
 
     /** Advances the shard time after a period in which no broker ran. */

@@ -206,7 +206,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
             Host host, CoreParts built, ClusterRole.Active active, DeclaredResources declared, boolean isEmbedded) {
         return new FrontEndContext(
                 active.health(),
-                built.leaders(),
+                built.router(),
                 active.forwarding(),
                 host.metrics(),
                 host.tls(),

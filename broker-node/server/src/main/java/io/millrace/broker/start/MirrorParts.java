@@ -36,8 +36,8 @@ public record MirrorParts(Mirroring mirroring, Runnable whenRegistered) {
                 built.core().queues().admin(),
                 built.core().groups(),
                 sources,
-                new PartitionStates(built.commands().router(), fetchers::progress),
-                new TargetReads(built.commands().router(), host.topicConfigs()),
+                new PartitionStates(built.router(), built.core().partitions(), fetchers::progress),
+                new TargetReads(built.router(), built.core().partitions(), host.topicConfigs()),
                 host.environment().random(),
                 time,
                 host.nanos());

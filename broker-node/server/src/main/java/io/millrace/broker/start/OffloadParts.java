@@ -77,7 +77,7 @@ final class OffloadParts {
                         host.view()::image,
                         host.topicConfigs(),
                         shard -> "Broker " + host.brokerId() + " has no object-store.url.")
-                .register(role.leaders().handlers());
+                .register(role.router().handlers());
         built.core()
                 .erasures()
                 .backups()
@@ -85,7 +85,7 @@ final class OffloadParts {
     }
 
     private static DiskExcess reportDisk(Host host, ClusterRole role, Core core) {
-        DiskExcess disks = new DiskExcess(role.leaders(), role::isReachable, host.nanos());
+        DiskExcess disks = new DiskExcess(role.router(), role::isReachable, host.nanos());
         disks.register(
                 host.directory().root().toFile()::getTotalSpace,
                 core.appends().space()::usable,
@@ -103,7 +103,7 @@ final class OffloadParts {
         host.parts().<AutoCloseable>add("recall rate", pace::stop);
         tasks.every(failures.task(), Recaller.INTERVAL, () -> recaller.run(shards::shards, tasks::isStopped));
         LedOffloads led = new LedOffloads(shards::shards, host.view()::image, host.topicConfigs(), recaller::obstacle);
-        led.register(role.leaders().handlers());
+        led.register(role.router().handlers());
 
         // The gauges of one scrape share a count.
         Supplier<List<CountOffloadedResponse.Shard>> counts =

@@ -1,7 +1,7 @@
 package io.millrace.broker.start;
 
 import io.millrace.broker.core.Core;
-import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metrics.QuotaMetrics;
 import io.millrace.broker.quota.UsageReports;
 import java.time.Duration;
@@ -12,12 +12,12 @@ final class QuotaParts {
 
     private QuotaParts() {}
 
-    static void start(Host host, Core core, LeaderClient leaders) {
+    static void start(Host host, Core core, Router router) {
         UsageReports reports = new UsageReports(
                 host.brokerId(),
                 core.quotas().quotas(),
                 core.partitions(),
-                leaders,
+                router,
                 host.parts().pool("quota-reports", REPORT_THREADS));
         reports.register();
         QuotaMetrics metrics = new QuotaMetrics(host.metrics(), core.quotas());

@@ -5,12 +5,12 @@ import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.cluster.WallClocks;
 import io.millrace.broker.forward.Forwarding;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataLeadership;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.CopyState;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param metadataLed gets a permit at each change of the metadata's leadership
  */
-record Standalone(Host host, OwnReplicas own, LeaderClient leaders, Semaphore metadataLed) implements ClusterRole {
+record Standalone(Host host, OwnReplicas own, Router router, Semaphore metadataLed) implements ClusterRole {
     static Standalone open(Host host, ShardOpening opening) {
         Semaphore metadataLed = new Semaphore(0);
         host.changes().onLeadership((shard, leadership) -> {
@@ -47,7 +47,7 @@ record Standalone(Host host, OwnReplicas own, LeaderClient leaders, Semaphore me
         return new Standalone(
                 host,
                 opening.own(opening.open(ids, null), shard -> CopyState.NONE),
-                LeaderClient.standalone(host.nanos()),
+                Router.standalone(host.view()::image, host.nanos()::getAsLong),
                 metadataLed);
     }
 

@@ -37,7 +37,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
     public static TieringParts start(Host host, ClusterRole role, CoreParts built, @Nullable StoreAccess store) {
         BackupConfig config = host.config().backup();
         ClusterOffloads offloads =
-                new ClusterOffloads(host.view()::image, role.leaders(), role::isReachable, host.nanos());
+                new ClusterOffloads(host.view()::image, role.router(), role::isReachable, host.nanos());
         if (store == null) {
             OffloadParts.startWithoutStore(host, role, built, offloads);
             // The broker may have had a URL, and other brokers may have one.
@@ -58,7 +58,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
         PeriodicTasks tasks = host.newTasks("object store tasks");
         BackupServices services = new BackupServices(
                 repositories,
-                role.leaders(),
+                role.router(),
                 role::isReachable,
                 config.interval(),
                 config.retention(),
@@ -104,7 +104,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                 services.random(),
                 host.nanos(),
                 services.clock());
-        uploads.register(role.leaders().handlers());
+        uploads.register(role.router().handlers());
         BackupCoordinator coordinator =
                 new BackupCoordinator(services, role.metadataLeadership(), backupThread, cleanupThread);
         new BackupMetrics(coordinator).register(host.metrics());

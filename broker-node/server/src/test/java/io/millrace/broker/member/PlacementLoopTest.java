@@ -8,11 +8,12 @@ import io.millrace.broker.cluster.BrokerAddresses;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.controller.ElectedMetadata;
 import io.millrace.broker.controller.ElectedMetadata.Successor;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.metadata.replica.PlacementUpdate;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.Build;
 import io.millrace.broker.periodic.TaskScheduler;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class PlacementLoopTest {
     private final TaskScheduler scheduler = new TaskScheduler((task, failures) -> {});
-    private final LeaderClient brokers = LeaderClient.standalone(() -> 0);
+    private final Router brokers = Router.standalone(() -> ClusterImage.EMPTY, () -> 0);
     private ElectedMetadata metadata;
 
     @BeforeEach

@@ -1,11 +1,11 @@
 package io.millrace.tiered.backup;
 
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -75,8 +75,8 @@ public record BackupCommands(BackupServices services) {
     }
 
     private ManageBackupResponse call(ManageBackupRequest request) {
-        LeaderClient leaders = services.leaders();
-        RetryPolicy policy = leaders.failover(services.now() + CALL_TIMEOUT.toNanos());
-        return leaders.call(ShardEntry.METADATA_SHARD, policy, PeerServiceGrpc.getManageBackupMethod(), request);
+        Router router = services.router();
+        RetryPolicy policy = router.failover(services.now() + CALL_TIMEOUT.toNanos());
+        return router.call(ShardEntry.METADATA_SHARD, policy, PeerServiceGrpc.getManageBackupMethod(), request);
     }
 }

@@ -48,7 +48,7 @@ public final class BackupCoordinator implements AutoCloseable {
         this.runtime = new ControllerRuntime<>(leadership, term -> new BackupLeader(services, term));
         this.backupThread = backupThread;
         this.cleanupThread = cleanupThread;
-        services.leaders()
+        services.router()
                 .handlers()
                 .register(PeerServiceGrpc.getManageBackupMethod(), (request, deadline) -> manage(request));
     }
@@ -79,7 +79,7 @@ public final class BackupCoordinator implements AutoCloseable {
             now.term().check();
             Fault fault = StoreFaults.of(e);
             return ManageBackupResponse.newBuilder()
-                    .setFailure(new FaultCodec(services.leaders().self()).encode(fault))
+                    .setFailure(new FaultCodec(services.router().self()).encode(fault))
                     .build();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

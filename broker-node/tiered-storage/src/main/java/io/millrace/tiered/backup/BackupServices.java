@@ -1,6 +1,6 @@
 package io.millrace.tiered.backup;
 
-import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.tiered.repository.Repositories;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -16,7 +16,7 @@ import java.util.random.RandomGenerator;
  */
 public record BackupServices(
         Repositories repositories,
-        LeaderClient leaders,
+        Router router,
         IntPredicate isReachable,
         Duration interval,
         Duration retention,

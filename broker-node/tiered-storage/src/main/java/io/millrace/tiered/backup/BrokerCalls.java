@@ -52,7 +52,7 @@ record BrokerCalls(BackupServices services, MetadataTerm term) {
     }
 
     private QueryBackupResponse query(int broker, QueryBackupRequest request, long timeoutNanos) {
-        return services.leaders()
+        return services.router()
                 .callBroker(broker, PeerServiceGrpc.getQueryBackupMethod(), request, services.now() + timeoutNanos);
     }
 
@@ -136,7 +136,7 @@ record BrokerCalls(BackupServices services, MetadataTerm term) {
     }
 
     void start(int broker, StartBackupRequest request) {
-        var unused = services.leaders()
+        var unused = services.router()
                 .callBroker(broker, PeerServiceGrpc.getStartBackupMethod(), request, services.now() + SHORT_NANOS);
     }
 
@@ -146,7 +146,7 @@ record BrokerCalls(BackupServices services, MetadataTerm term) {
                 AwaitBackupRequest.newBuilder().setNumber(backup).build();
         do {
             term.check();
-            AwaitBackupResponse response = services.leaders()
+            AwaitBackupResponse response = services.router()
                     .callBroker(broker, PeerServiceGrpc.getAwaitBackupMethod(), request, services.now() + LONG_NANOS);
             if (response.getDone()) {
                 return response.getShardsList();

@@ -1,9 +1,9 @@
 package io.millrace.tiered.read;
 
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.internal.v1.CountOffloadedRequest;
 import io.millrace.internal.v1.CountOffloadedResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 
 /** Adds up the {@link LedOffloads} of all brokers. It needs no object store. Thread safe; calls block. */
 public record ClusterOffloads(
-        Supplier<ClusterImage> image, LeaderClient leaders, IntPredicate isReachable, LongSupplier nanos) {
+        Supplier<ClusterImage> image, Router router, IntPredicate isReachable, LongSupplier nanos) {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     public OffloadStatus status() {
@@ -56,7 +56,7 @@ public record ClusterOffloads(
         Map<Integer, CountOffloadedResponse.Shard> counts = new TreeMap<>();
         Parallel.each(
                         brokers,
-                        broker -> leaders.callBroker(
+                        broker -> router.callBroker(
                                 broker,
                                 PeerServiceGrpc.getCountOffloadedMethod(),
                                 CountOffloadedRequest.getDefaultInstance(),
@@ -80,7 +80,7 @@ public record ClusterOffloads(
         }
         if (metadata.brokers().values().stream()
                 .anyMatch(broker -> broker.state() != BrokerEntry.State.REMOVED
-                        && !leaders.isLocal(broker.id())
+                        && !router.isLocal(broker.id())
                         && metadata.backups().urls().containsKey(broker.id()))) {
             return "Backups are paused, because other brokers have an object-store.url and this one has none.";
         }

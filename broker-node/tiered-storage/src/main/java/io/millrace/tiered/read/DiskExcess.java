@@ -1,6 +1,6 @@
 package io.millrace.tiered.read;
 
-import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.DiskExcessRequest;
@@ -12,7 +12,7 @@ import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 
 /** Finds out how many bytes a broker has to free because its disk is nearly full, or can take in a recall. Thread safe. */
-public record DiskExcess(LeaderClient leaders, IntPredicate isReachable, LongSupplier nanos) {
+public record DiskExcess(Router router, IntPredicate isReachable, LongSupplier nanos) {
     private static final int FULL_PERCENT = 85;
     /** A recall stops well before evictions begin, so that it does not displace the records of other topics. */
     private static final int RECALL_PERCENT = 80;
@@ -25,7 +25,7 @@ public record DiskExcess(LeaderClient leaders, IntPredicate isReachable, LongSup
      * @param reserveBytes the free space below which appends are refused. Eviction begins well before that
      */
     public void register(LongSupplier totalBytes, LongSupplier usableBytes, long reserveBytes) {
-        leaders.handlers().register(PeerServiceGrpc.getDiskExcessMethod(), (request, deadline) -> {
+        router.handlers().register(PeerServiceGrpc.getDiskExcessMethod(), (request, deadline) -> {
             long percent = totalBytes.getAsLong() / 100;
             long usable = usableBytes.getAsLong();
             long keptFree = Math.max(percent * (100 - FULL_PERCENT), 2 * reserveBytes);
@@ -64,7 +64,7 @@ public record DiskExcess(LeaderClient leaders, IntPredicate isReachable, LongSup
             return Optional.empty();
         }
         try {
-            return Optional.of(leaders.callBroker(
+            return Optional.of(router.callBroker(
                     broker,
                     PeerServiceGrpc.getDiskExcessMethod(),
                     DiskExcessRequest.getDefaultInstance(),

@@ -1,10 +1,10 @@
 package io.millrace.tiered.read;
 
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import io.millrace.objects.store.ObjectStoreException;
@@ -185,9 +185,9 @@ final class ShardRecall {
         requireNoVerification();
         ShardEntry entry = image.shards().get(shard.id());
         List<Integer> brokers = new ArrayList<>(entry == null ? List.of() : entry.replicas());
-        LeaderClient leaders = services.disks().leaders();
-        if (brokers.stream().noneMatch(leaders::isLocal)) {
-            brokers.add(leaders.self()); // a leader that is being drained still stores the records
+        Router router = services.disks().router();
+        if (brokers.stream().noneMatch(router::isLocal)) {
+            brokers.add(router.self()); // a leader that is being drained still stores the records
         }
         long room = Math.max(neededBytes, BlockPlan.MAX_BYTES);
         for (int broker : brokers) {

@@ -2,8 +2,9 @@ package io.millrace.tiered.backup;
 
 import io.millrace.broker.controller.ElectedMetadata;
 import io.millrace.broker.controller.ElectedMetadata.Successor;
-import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.objects.store.DirectoryStore;
 import io.millrace.tiered.repository.Repositories;
 import java.nio.file.Path;
@@ -23,7 +24,7 @@ class BackupLeaderTest {
             new StoreRegistration(1, metadata.admin(), repositories).register();
             BackupServices services = new BackupServices(
                     repositories,
-                    LeaderClient.standalone(() -> 0),
+                    Router.standalone(() -> ClusterImage.EMPTY, () -> 0),
                     broker -> false,
                     Duration.ofMinutes(1),
                     Duration.ofDays(1),

@@ -4,11 +4,11 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.produce.PlainRecords;
 import io.millrace.broker.produce.PlainRecords.Plain;
 import io.millrace.error.FaultCodec;
@@ -26,23 +26,23 @@ import org.jspecify.annotations.Nullable;
 final class DeadLetterCalls {
     private final Partitions partitions;
     private final PlainRecords publisher;
-    private final LeaderClient leaders;
+    private final Router router;
 
     /** Registers the handler of the call. */
-    DeadLetterCalls(Partitions partitions, PlainRecords publisher, LeaderClient leaders) {
+    DeadLetterCalls(Partitions partitions, PlainRecords publisher, Router router) {
         this.partitions = partitions;
         this.publisher = publisher;
-        this.leaders = leaders;
-        leaders.handlers().register(PeerServiceGrpc.getPublishDeadLettersMethod(), this::handle);
+        this.router = router;
+        router.handlers().register(PeerServiceGrpc.getPublishDeadLettersMethod(), this::handle);
     }
 
     /** Returns a result for each letter. */
     PublishResponse publish(Topic to, int partition, List<Plain> letters, long deadlineNanos) {
-        return leaders.call(
+        return router.call(
                 Partitions.shardOf(to, partition),
                 RetryPolicy.of(fault -> false, deadlineNanos),
                 () -> publishHere(to, letters, deadlineNanos),
-                (broker, deadline) -> leaders.callBroker(
+                (broker, deadline) -> router.callBroker(
                         broker,
                         PeerServiceGrpc.getPublishDeadLettersMethod(),
                         PublishDeadLettersRequest.newBuilder()
@@ -71,7 +71,7 @@ final class DeadLetterCalls {
                 publisher.publish(Caller.BROKER.in(to.namespace()), to.name(), letters, null, deadlineNanos)) {
             var result = response.addResultsBuilder();
             if (placed.fault() != null) {
-                result.setError(new FaultCodec(leaders.self()).encode(placed.fault()));
+                result.setError(new FaultCodec(router.self()).encode(placed.fault()));
             }
         }
         return response.build();

@@ -87,7 +87,7 @@ public final class DeadLetters {
         this.admin = admin;
         this.partitions = partitions;
         this.loader = loader;
-        this.calls = new DeadLetterCalls(partitions, publisher, admin.commands().leaders());
+        this.calls = new DeadLetterCalls(partitions, publisher, admin.commands().router());
         this.failures = failures;
         this.nanos = nanos;
     }

@@ -1,6 +1,5 @@
 package io.millrace.broker.metadata.replica;
 
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -8,6 +7,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.quota.QuotaCodec;
 import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -83,24 +83,24 @@ public final class MetadataShard {
      * @param local makes a change where this broker leads
      */
     public static MetadataShard inCluster(
-            MetadataView view, LocalChanges local, LeaderClient leaders, Duration timeout, LongSupplier nanos) {
+            MetadataView view, LocalChanges local, Router router, Duration timeout, LongSupplier nanos) {
         return new MetadataShard(
                 view,
-                (entry, deadline) -> leaders.call(
+                (entry, deadline) -> router.call(
                         ShardEntry.METADATA_SHARD,
-                        leaders.failover(deadline)
+                        router.failover(deadline)
                                 .withSearchDeadline(isFirst(entry) ? nanos.getAsLong() + SEARCH_NANOS : deadline),
                         () -> local.change(entry),
-                        (broker, attemptDeadline) -> MetadataChange.decode(leaders.callBroker(
+                        (broker, attemptDeadline) -> MetadataChange.decode(router.callBroker(
                                 broker,
                                 PeerServiceGrpc.getChangeMetadataMethod(),
                                 ChangeMetadataRequest.newBuilder()
                                         .setEntry(entry)
                                         .build(),
                                 attemptDeadline))),
-                (entry, fingerprint, deadline) -> MetadataChange.decode(leaders.call(
+                (entry, fingerprint, deadline) -> MetadataChange.decode(router.call(
                         ShardEntry.METADATA_SHARD,
-                        leaders.failover(deadline).withSearchDeadline(nanos.getAsLong() + SEARCH_NANOS),
+                        router.failover(deadline).withSearchDeadline(nanos.getAsLong() + SEARCH_NANOS),
                         PeerServiceGrpc.getChangeMetadataMethod(),
                         ChangeMetadataRequest.newBuilder()
                                 .setEntry(entry)

@@ -17,11 +17,14 @@ import io.millrace.error.FaultException;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -224,7 +227,10 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
 
     /** Returns the home shard of a group, which stores the group's data by its name. */
     public int home(QualifiedName group) {
-        ClusterImage current = images.get();
+        return home(images.get(), group);
+    }
+
+    static int home(ClusterImage current, QualifiedName group) {
         if (current.slots().isEmpty()) {
             throw Faults.unavailable(GroupName.resource(group.name()), "The cluster is not formed yet. Try again.");
         }
@@ -285,5 +291,48 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
             throw Faults.failed(ErrorCode.TOPIC_NOT_READY, topic.resource(), "The topic is being created. Try again.");
         }
         return topic;
+    }
+
+    /**
+     * Runs a request for all partitions of a shard that this broker leads. It fails unless the sender's metadata shows
+     * which partitions those are.
+     *
+     * @param route with version 0, the request is not checked
+     */
+    public <T> T covering(Route route, Function<Shard, T> request) {
+        Shard led = shard(route.shard());
+        long version = route.metadataVersion() == 0 ? Long.MAX_VALUE : route.metadataVersion();
+        led.reassignments().checkRouting(version);
+        T result = request.apply(led);
+        led.reassignments().checkRouting(version); // a reassignment may have ended meanwhile
+        return result;
+    }
+
+    /**
+     * Precedes a read in a shard that this broker leads. A former leader may lack what has moved to its shard, and would
+     * answer that it does not exist. So a replica that lacks the last move must commit a barrier first. Blocks.
+     *
+     * @param isConfirmed whether a former leader must not answer at all. Needs formats 3
+     */
+    public void awaitReadable(Route route, boolean isConfirmed, long deadlineNanos, LongSupplier nanos) {
+        Shard led = shard(route.shard());
+        if (isConfirmed || !led.reassignments().hasApplied(route.arrivalVersion())) {
+            Waiting.await(
+                    led.execute(new ShardCommand.ReadBarrier(), deadlineNanos),
+                    "shard/" + led.id(),
+                    deadlineNanos,
+                    nanos);
+        }
+    }
+
+    /** As {@link #covering}, for a request that does not block. */
+    public <T> CompletableFuture<T> coveringAsync(Route route, Function<Shard, CompletableFuture<T>> request) {
+        Shard led = shard(route.shard());
+        long version = route.metadataVersion() == 0 ? Long.MAX_VALUE : route.metadataVersion();
+        led.reassignments().checkRouting(version);
+        return request.apply(led).thenApply(result -> {
+            led.reassignments().checkRouting(version); // A reassignment may have ended meanwhile.
+            return result;
+        });
     }
 }

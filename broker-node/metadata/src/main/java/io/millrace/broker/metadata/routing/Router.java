@@ -1,47 +1,181 @@
 package io.millrace.broker.metadata.routing;
 
 import com.google.common.collect.Lists;
-import io.millrace.broker.leader.LeaderClient;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.grpc.MethodDescriptor;
+import io.millrace.broker.cluster.LeaderTable;
+import io.millrace.broker.leader.CallClock;
+import io.millrace.broker.leader.CallScope;
+import io.millrace.broker.leader.PeerHandlers;
+import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.leader.RetryPolicy;
+import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.common.Faults;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.ShardCommand;
+import java.time.Duration;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
+import java.util.function.IntPredicate;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows partitions and slots to their current shards. A shard that has lost one refuses its requests as if it had no
- * leader. So a call is retried at its shard only while the metadata stays the same. After that the whole operation is
- * repeated with the new metadata. Operations must be idempotent. Thread safe.
+ * Calls the leaders of shards and other brokers, this one included. Its three operations own retries, moves, deadlines
+ * and partial results: {@link #atLeader}, {@link #byLeader} and {@link #atEveryBroker}. They hold no thread while they
+ * wait. Code that may block wraps them in {@link #await}. A broker has one instance. Thread safe.
+ *
+ * <p>To add a call between brokers, declare it in {@code peer.proto}, and register its handler with {@link #handlers}.
  */
-public record Router(Partitions partitions, LeaderClient leaders, LongSupplier nanos) {
+public final class Router {
+    private final int self;
+    private final LeaderTable leaders;
+    private final IntPredicate isReachable;
+    private final Supplier<ClusterImage> images;
+    private final CallClock clock;
+    private final PeerHandlers handlers = new PeerHandlers();
 
-    /** Maximum number of partitions in one call, so that an entry's header stays small. */
-    private static final int PARTITIONS_AT_ONCE = 500;
+    /** The transport to the other brokers, or null if this broker is standalone. */
+    private final @Nullable PeerTransport peers;
 
-    /** Runs an operation that takes its routes from the given image, and makes its calls with {@link #policy}. Blocks. */
+    /** Starts one attempt. It must not block, and its future must complete by the deadline, with a value or a fault. */
+    public interface Call<T> {
+        CompletableFuture<T> start(Destination destination);
+    }
+
+    /** As {@link Call}, for items that have the same leader. An item that the response omits has no result. */
+    public interface ItemCall<I, T> {
+        CompletableFuture<Map<I, ItemResult<T>>> start(Destination destination, List<I> items);
+    }
+
+    private Router(
+            int self,
+            LeaderTable leaders,
+            @Nullable PeerTransport peers,
+            IntPredicate isReachable,
+            Supplier<ClusterImage> images,
+            CallClock clock) {
+        this.self = self;
+        this.leaders = leaders;
+        this.peers = peers;
+        this.isReachable = isReachable;
+        this.images = images;
+        this.clock = clock;
+    }
+
+    /** Returns the router of a standalone broker, which leads all shards. */
+    public static Router standalone(Supplier<ClusterImage> images, CallClock clock) {
+        return new Router(0, new LeaderTable(), null, broker -> true, images, clock);
+    }
+
+    /** @param isReachable whether another broker responds to its heartbeats */
+    public static Router inCluster(
+            int self,
+            LeaderTable leaders,
+            PeerTransport peers,
+            IntPredicate isReachable,
+            Supplier<ClusterImage> images,
+            CallClock clock) {
+        return new Router(self, leaders, peers, isReachable, images, clock);
+    }
+
+    /**
+     * Makes a call at the leader of a target. The first attempt starts on the calling thread.
+     *
+     * <p>The future fails with the first fault that is not retried. At the deadline it has the fault of the last
+     * attempt, or UNKNOWN_OUTCOME if any attempt may have had an effect.
+     */
+    public <T> CompletableFuture<T> atLeader(CallScope scope, CallTarget target, CallPolicy policy, Call<T> call) {
+        ItemCall<CallTarget, T> single =
+                (leader, items) -> call.start(leader).thenApply(value -> Map.of(target, ItemResult.of(value)));
+        return byLeader(scope, List.of(target), item -> item, policy, single)
+                .thenApply(
+                        results -> Objects.requireNonNull(results.get(target)).get());
+    }
+
+    /**
+     * Groups distinct items by their shards, and calls all leaders at once. Each item is retried as in {@link #atLeader},
+     * and has its own result. A fault that a leader reports for a single item fails over only during a move.
+     */
+    public <I, T> CompletableFuture<Map<I, ItemResult<T>>> byLeader(
+            CallScope scope,
+            Collection<I> items,
+            Function<I, CallTarget> targets,
+            CallPolicy policy,
+            ItemCall<I, T> call) {
+        return new RoutedCall<>(this, scope, policy, targets, call).send(items, 0);
+    }
+
+    /** Calls each of these brokers once, all at the same time. The results are in the order of the brokers. */
+    public <T> CompletableFuture<Map<Integer, ItemResult<T>>> atEveryBroker(
+            CallScope scope, Collection<Integer> brokers, Call<T> call) {
+        return Steps.each(brokers, broker -> atLeader(scope, new CallTarget.Broker(broker), CallPolicy.ONCE, call));
+    }
+
+    /** Calls the handler of a method on one broker, once. */
+    public <Q, A> CompletableFuture<A> send(CallScope scope, int broker, MethodDescriptor<Q, A> method, Q request) {
+        return atLeader(scope, new CallTarget.Broker(broker), CallPolicy.ONCE, to -> to.call(method, request));
+    }
+
+    /** Returns the scope of an operation for which no thread waits. */
+    public CallScope scope(Executor executor, Duration timeout) {
+        return new CallScope(executor, clock, deadline(timeout));
+    }
+
+    /** Blocks until an operation has ended, and throws its fault. All its steps run on the calling thread. */
+    public <T extends @Nullable Object> T await(
+            long deadlineNanos, Function<CallScope, CompletableFuture<T>> operation) {
+        WaitingThread thread = new WaitingThread();
+        return thread.await(operation.apply(new CallScope(thread, clock, deadlineNanos)), clock);
+    }
+
+    /** Awaits {@link #atLeader} for the handler of a method. */
+    public <Q, A> A call(
+            CallTarget target, CallPolicy policy, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+        return await(deadlineNanos, scope -> atLeader(scope, target, policy, leader -> leader.call(method, request)));
+    }
+
+    /** Awaits {@link #send}. */
+    @CanIgnoreReturnValue
+    public <Q, A> A callBroker(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+        return await(deadlineNanos, scope -> send(scope, broker, method, request));
+    }
+
+    /** Awaits {@link #atEveryBroker} for the handler of a method. */
+    public <Q, A> Map<Integer, ItemResult<A>> callBrokers(
+            Collection<Integer> brokers, MethodDescriptor<Q, A> method, Q request, Duration timeout) {
+        return await(deadline(timeout), scope -> atEveryBroker(scope, brokers, to -> to.call(method, request)));
+    }
+
+    /**
+     * Runs a blocking sequence of idempotent calls whose {@link Route routes} must all come from one image. For example,
+     * a command for every shard would miss a partition that moves between two calls. The sequence starts again if a
+     * call fails after the metadata has changed.
+     */
     public <T extends @Nullable Object> T run(long deadlineNanos, Function<ClusterImage, T> operation) {
         FaultException unknown = null;
         while (true) {
-            ClusterImage image = partitions.image();
+            ClusterImage image = image();
             try {
                 return operation.apply(image);
             } catch (FaultException e) {
-                if (!LeaderClient.isFailover(e.fault().code())) {
+                if (!isFailover(e.fault().code())) {
                     throw e;
                 }
                 unknown = e.fault().effect() == Effect.UNKNOWN ? e : unknown;
@@ -51,6 +185,95 @@ public record Router(Partitions partitions, LeaderClient leaders, LongSupplier n
             }
         }
     }
+
+    /** Whether there is newer metadata than an operation has used, and time to repeat it. */
+    public boolean mayRepeat(ClusterImage used, long deadlineNanos) {
+        return image().version() != used.version()
+                && deadlineNanos - clock.getAsLong() > 0
+                && !Thread.currentThread().isInterrupted();
+    }
+
+    /** Whether the next leader may answer a request that failed with this code. */
+    public static boolean isFailover(ErrorCode code) {
+        return code == ErrorCode.NOT_LEADER
+                || code == ErrorCode.SHARD_UNAVAILABLE
+                || code == ErrorCode.STOPPING
+                || code == ErrorCode.UNKNOWN_OUTCOME;
+    }
+
+    /** Returns the backoff for a stream or a loop that makes its attempts on a shard itself. */
+    public Retry retry(int shard) {
+        return retry(() -> shard);
+    }
+
+    /** As {@link #retry(int)}, for a partition whose shard may change. */
+    public Retry retry(IntSupplier shard) {
+        return retry(shard, 0);
+    }
+
+    Retry retry(IntSupplier shard, int count) {
+        return new Retry(leaders, shard, clock, count);
+    }
+
+    /** Returns the brokers that have not been removed, by ID. */
+    public List<Integer> members() {
+        return image().brokers().values().stream()
+                .filter(broker -> broker.state() != BrokerEntry.State.REMOVED)
+                .map(BrokerEntry::id)
+                .sorted()
+                .toList();
+    }
+
+    /** Returns the members that respond to their heartbeats. A call to any other would wait for its deadline. */
+    public List<Integer> reachableMembers() {
+        return members().stream().filter(this::isReachable).toList();
+    }
+
+    public boolean isReachable(int broker) {
+        return isLocal(broker) || isReachable.test(broker);
+    }
+
+    /** Whether a call to a broker stays in this process. */
+    public boolean isLocal(int broker) {
+        return isStandalone() || broker == self;
+    }
+
+    /** Returns the ID of this broker in its cluster. */
+    public int self() {
+        return self;
+    }
+
+    /** Returns the handlers that answer calls to this broker. */
+    public PeerHandlers handlers() {
+        return handlers;
+    }
+
+    public ClusterImage image() {
+        return images.get();
+    }
+
+    public CallClock clock() {
+        return clock;
+    }
+
+    /** Returns the deadline of a call that starts now. */
+    public long deadline(Duration timeout) {
+        return clock.getAsLong() + timeout.toNanos();
+    }
+
+    boolean isStandalone() {
+        return peers == null;
+    }
+
+    int leader(int shard) {
+        return isStandalone() ? self : leaders.broker(shard);
+    }
+
+    PeerTransport peers() {
+        return Objects.requireNonNull(peers);
+    }
+
+    // The methods below block, and serve the features that do not use the three operations yet.
 
     /**
      * Reads or changes offsets with calls to the shards of their partitions, and repeats those that a move may have
@@ -63,15 +286,15 @@ public record Router(Partitions partitions, LeaderClient leaders, LongSupplier n
             long deadlineNanos,
             BiFunction<Route, List<PartitionId>, List<PositionStanding>> call) {
         Map<PartitionId, PositionStanding> results = new LinkedHashMap<>();
-        Retry retry = leaders.retry(ShardEntry.METADATA_SHARD);
+        Retry retry = retry(ShardEntry.METADATA_SHARD);
         for (List<PartitionId> open = all; !open.isEmpty(); ) {
-            ClusterImage image = partitions.image();
+            ClusterImage image = image();
             List<PartitionId> existing =
                     open.stream().filter(id -> image.topic(id.topic()) != null).toList();
             existing.stream()
                     .collect(Collectors.groupingBy(id -> new Route(Partitions.shardOf(image, id), image)))
                     .forEach((route, inShard) -> {
-                        for (List<PartitionId> some : Lists.partition(inShard, PARTITIONS_AT_ONCE)) {
+                        for (List<PartitionId> some : Lists.partition(inShard, 500)) {
                             try {
                                 call.apply(route, some).forEach(one -> results.put(one.partition(), one));
                             } catch (FaultException e) {
@@ -83,34 +306,27 @@ public record Router(Partitions partitions, LeaderClient leaders, LongSupplier n
                     .filter(id -> mayHaveMoved(results.get(id), image, deadlineNanos))
                     .toList();
             if (!open.isEmpty()) {
-                retry.await(deadlineNanos - nanos.getAsLong());
+                retry.await(deadlineNanos - clock.getAsLong());
             }
         }
         return List.copyOf(results.values());
     }
 
     private boolean mayHaveMoved(@Nullable PositionStanding result, ClusterImage used, long deadlineNanos) {
-        if (result == null || result.fault() == null || deadlineNanos - nanos.getAsLong() <= 0) {
+        if (result == null || result.fault() == null || deadlineNanos - clock.getAsLong() <= 0) {
             return false;
         }
         ErrorCode code = result.fault().code();
-        return (LeaderClient.isFailover(code) || code == ErrorCode.TOPIC_NOT_READY)
+        return (isFailover(code) || code == ErrorCode.TOPIC_NOT_READY)
                 && (used.layout().isReassigning(result.partition()) || mayRepeat(used, deadlineNanos));
-    }
-
-    /** Whether there is newer metadata than an operation has used, and time to repeat it. */
-    public boolean mayRepeat(ClusterImage used, long deadlineNanos) {
-        return partitions.image().version() != used.version()
-                && deadlineNanos - nanos.getAsLong() > 0
-                && !Thread.currentThread().isInterrupted();
     }
 
     /** Returns the policy of one call. It waits for an election, and for the end of a fence. */
     public RetryPolicy policy(Route route, long deadlineNanos) {
-        Predicate<Fault> isFailover = leaders.failover(deadlineNanos).isRetryable();
+        Predicate<Fault> isFailover = failover(deadlineNanos).isRetryable();
         return RetryPolicy.of(
                 fault -> {
-                    ClusterImage image = partitions.image();
+                    ClusterImage image = image();
                     boolean mayBeFenced = fault.code() == ErrorCode.SHARD_UNAVAILABLE
                             && image.layout().reassignmentOf(route.shard()) != null;
                     return image.version() == route.metadataVersion() && (mayBeFenced || isFailover.test(fault));
@@ -118,35 +334,71 @@ public record Router(Partitions partitions, LeaderClient leaders, LongSupplier n
                 deadlineNanos);
     }
 
-    /**
-     * Runs a request for all partitions of a shard that this broker leads. It fails unless the sender's metadata shows
-     * which partitions those are.
-     *
-     * @param route with version 0, the request is not checked
-     */
-    public <T> T covering(Route route, Function<Shard, T> request) {
-        Shard led = partitions.shard(route.shard());
-        long version = route.metadataVersion() == 0 ? Long.MAX_VALUE : route.metadataVersion();
-        led.reassignments().checkRouting(version);
-        T result = request.apply(led);
-        led.reassignments().checkRouting(version); // a reassignment may have ended meanwhile
-        return result;
+    /** One attempt at another broker. */
+    public interface RemoteAttempt<T extends @Nullable Object> {
+        T run(int broker, long deadlineNanos);
     }
 
     /**
-     * Precedes a read in a shard that this broker leads. A former leader may lack what has moved to its shard, and would
-     * answer that it does not exist. So a replica that lacks the last move must commit a barrier first. Blocks.
-     *
-     * @param isConfirmed whether a former leader must not answer at all. Needs formats 3
+     * Returns the policy that retries an operation at the next leader, also after an unknown outcome. The operation must
+     * be idempotent. A standalone broker has no next leader, and does not retry.
      */
-    public void awaitReadable(Route route, boolean isConfirmed, long deadlineNanos) {
-        Shard led = partitions.shard(route.shard());
-        if (isConfirmed || !led.reassignments().hasApplied(route.arrivalVersion())) {
-            Waiting.await(
-                    led.execute(new ShardCommand.ReadBarrier(), deadlineNanos),
-                    "shard/" + led.id(),
-                    deadlineNanos,
-                    nanos);
+    public RetryPolicy failover(long deadlineNanos) {
+        return RetryPolicy.of(fault -> peers != null && isFailover(fault.code()), deadlineNanos);
+    }
+
+    /** Calls the handler of a method on the leader of a shard. */
+    public <Q, A> A call(int shard, RetryPolicy policy, MethodDescriptor<Q, A> method, Q request) {
+        return call(
+                shard,
+                policy,
+                () -> callBroker(self, method, request, policy.deadlineNanos()),
+                (broker, deadline) -> callBroker(broker, method, request, deadline));
+    }
+
+    /**
+     * Runs an operation at the leader of a shard. All attempts run on the calling thread.
+     *
+     * @param local an attempt while this broker leads
+     * @throws FaultException the first fault that is not retryable. At the deadline it is the fault of the last attempt,
+     *     or UNKNOWN_OUTCOME if any attempt may have had an effect.
+     */
+    public <T extends @Nullable Object> T call(
+            int shard, RetryPolicy policy, Supplier<T> local, RemoteAttempt<T> remote) {
+        return call(() -> shard, policy, local, remote);
+    }
+
+    /** As the other method, for attempts that find their partition themselves. Its shard may change between them. */
+    public <T extends @Nullable Object> T call(
+            IntSupplier shards, RetryPolicy policy, Supplier<T> local, RemoteAttempt<T> remote) {
+        Retry retry = retry(shards);
+        boolean isUnknown = false;
+        while (true) {
+            int shard = shards.getAsInt();
+            int leader = peers == null ? self : leaders.broker(shard);
+            Fault fault;
+            try {
+                if (leader == LeaderTable.UNKNOWN) {
+                    throw Faults.unavailable("shard/" + shard, "The shard has no known leader.");
+                }
+                return leader == self ? local.get() : remote.run(leader, policy.attemptDeadline(clock.getAsLong()));
+            } catch (FaultException e) {
+                fault = e.fault();
+                if (!policy.isRetryable().test(fault)) {
+                    throw isUnknown && isFailover(fault.code()) ? new FaultException(unknown(fault), e) : e;
+                }
+            }
+            isUnknown |= fault.effect() == Effect.UNKNOWN;
+            boolean isSearching = leader == LeaderTable.UNKNOWN && !isUnknown;
+            long remaining = (isSearching ? policy.searchDeadlineNanos() : policy.deadlineNanos()) - clock.getAsLong();
+            if (remaining <= 0) {
+                throw (isUnknown ? unknown(fault) : fault).asException();
+            }
+            retry.await(remaining);
         }
+    }
+
+    private static Fault unknown(Fault fault) {
+        return Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, fault.resource(), fault.message());
     }
 }

@@ -1,9 +1,8 @@
 package io.millrace.broker.metadata.routing;
 
 import com.google.common.collect.Maps;
-import io.millrace.broker.leader.LeaderClient;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.leader.PeerHandlers;
-import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
@@ -38,21 +37,20 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
-import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes commands at the leaders of shards, on any broker. Commands must be idempotent. Thread safe. Calls block
- * until their deadline at most, and throw {@link io.millrace.error.FaultException}, also for the refusal of a shard.
+ * Executes commands at the leaders of shards, on any broker. Commands must be idempotent. Thread safe. A refusal by
+ * the shard is a fault. Methods that take a deadline block until then at most. Those that take a scope do not wait for
+ * a leader, but {@link GroupLimit} may block the creation of a group.
  */
 public final class ShardCommands {
     /** The maximum number of topics of {@link #dropTopics}. */
     public static final int MAX_DROPPED_TOPICS = 100;
 
     private final Partitions partitions;
-    private final LeaderClient leaders;
     private final Router router;
     private final LongSupplier nanos;
     private final GroupLimit groupLimit;
@@ -62,24 +60,19 @@ public final class ShardCommands {
      *
      * @param maxGroups maximum number of groups in the cluster
      */
-    public ShardCommands(Partitions partitions, int maxGroups, LeaderClient leaders, LongSupplier nanos) {
+    public ShardCommands(Partitions partitions, int maxGroups, Router router, LongSupplier nanos) {
         this.partitions = partitions;
-        this.leaders = leaders;
-        this.router = new Router(partitions, leaders, nanos);
+        this.router = router;
         this.nanos = nanos;
         this.groupLimit = new GroupLimit(maxGroups, nanos);
-        PeerHandlers handlers = leaders.handlers();
-        handlers.register(
+        PeerHandlers handlers = router.handlers();
+        handlers.registerAsync(
                 PeerServiceGrpc.getExecuteMethod(),
-                (request, deadline) -> handleExecute(
-                        new Route(request.getShard(), request.getMetadataVersion()), decode(request), deadline));
+                (request, scope) -> handleExecute(
+                        scope, new Route(request.getShard(), request.getMetadataVersion()), decode(request)));
         handlers.register(PeerServiceGrpc.getDropTopicsMethod(), this::handleDropTopics);
         handlers.register(PeerServiceGrpc.getFindGroupMethod(), (request, deadline) -> handleFindGroup(request));
         handlers.register(PeerServiceGrpc.getBoundsMethod(), (request, deadline) -> handleBounds(request));
-    }
-
-    public LeaderClient leaders() {
-        return leaders;
     }
 
     public GroupLimit groupLimit() {
@@ -108,40 +101,50 @@ public final class ShardCommands {
     /** Executes a command in the current shard of a partition. */
     public <R extends CommandResult> R execute(
             PartitionId partition, ShardCommand<R> command, String resource, long deadlineNanos) {
-        return execute(image -> Partitions.shardOf(image, partition), command, resource, deadlineNanos);
+        return execute(CallTarget.partition(partition), command, resource, deadlineNanos);
     }
 
-    /** Executes a command in the shard that the newest metadata names. */
+    /** Executes a command in the current shard of a target, or at a {@link Route} within {@link Router#run}. */
     public <R extends CommandResult> R execute(
-            ToIntFunction<ClusterImage> shard, ShardCommand<R> command, String resource, long deadlineNanos) {
-        return router.run(
-                deadlineNanos,
-                image -> execute(new Route(shard.applyAsInt(image), image), command, resource, deadlineNanos));
+            CallTarget target, ShardCommand<R> command, String resource, long deadlineNanos) {
+        return router.await(deadlineNanos, scope -> submit(scope, target, command, resource));
     }
 
-    /** Executes a command within {@link Router#run}. */
-    public <R extends CommandResult> R execute(
-            Route route, ShardCommand<R> command, String resource, long deadlineNanos) {
-        return leaders.call(
-                route.shard(),
-                router.policy(route, deadlineNanos).withShortAttempts(),
-                () -> executeHere(route, command, resource, deadlineNanos),
-                (broker, deadline) -> {
-                    ExecuteRequest request = ExecuteRequest.newBuilder()
-                            .setShard(route.shard())
-                            .setMetadataVersion(route.metadataVersion())
-                            .setCommand(CommandTypes.encode(command))
-                            .build();
-                    return CommandTypes.decodeResult(
-                            command, leaders.callBroker(broker, PeerServiceGrpc.getExecuteMethod(), request, deadline));
-                });
+    /** As {@link #execute(CallTarget, ShardCommand, String, long)}, without blocking. */
+    public <R extends CommandResult> CompletableFuture<R> submit(
+            CallScope scope, CallTarget target, ShardCommand<R> command, String resource) {
+        return router.atLeader(scope, target, CallPolicy.QUICK_FAILOVER, leader -> submitAt(leader, command, resource));
     }
 
-    private <R extends CommandResult> R executeHere(
-            Route route, ShardCommand<R> command, String resource, long deadlineNanos) {
+    /** Makes one attempt, for a caller with a policy of its own. */
+    public <R extends CommandResult> CompletableFuture<R> submitAt(
+            Destination leader, ShardCommand<R> command, String resource) {
+        if (leader.isLocal()) {
+            return submitHere(leader.scope(), leader.route(), command, resource);
+        }
+        ExecuteRequest request = ExecuteRequest.newBuilder()
+                .setShard(leader.shard())
+                .setMetadataVersion(leader.route().metadataVersion())
+                .setCommand(CommandTypes.encode(command))
+                .build();
+        return leader.call(PeerServiceGrpc.getExecuteMethod(), request)
+                .thenApply(response -> CommandTypes.decodeResult(command, response));
+    }
+
+    private <R extends CommandResult> CompletableFuture<R> submitHere(
+            CallScope scope, Route route, ShardCommand<R> command, String resource) {
         return coversShard(command)
-                ? router.covering(route, led -> here(route.shard(), command, resource, deadlineNanos))
-                : here(route.shard(), command, resource, deadlineNanos);
+                ? partitions.coveringAsync(route, led -> propose(scope, led, command, resource))
+                : propose(scope, partitions.shard(route.shard()), command, resource);
+    }
+
+    private <R extends CommandResult> CompletableFuture<R> propose(
+            CallScope scope, Shard led, ShardCommand<R> command, String resource) {
+        if (command instanceof ShardCommand.CreateGroup create) {
+            groupLimit.take(led.id(), led, create.name(), partitions.image());
+        }
+        return scope.resumeByDeadline(led.execute(command, scope.deadlineNanos()), resource)
+                .thenApply(outcome -> outcome.orThrow(resource));
     }
 
     /** Whether a command applies to whichever partitions its shard has, and would miss one that has moved. */
@@ -155,10 +158,10 @@ public final class ShardCommands {
     /** Executes commands in their order, and throws the first refusal. They share one log entry if this broker leads. */
     public void executeAll(Route route, List<ShardCommand<?>> commands, long deadlineNanos) {
         String resource = "shard/" + route.shard();
-        var unused = leaders.call(
+        var unused = router.call(
                 route.shard(),
                 router.policy(route, deadlineNanos),
-                () -> router.covering(route, led -> executeTogether(led, commands, deadlineNanos)),
+                () -> partitions.covering(route, led -> executeTogether(led, commands, deadlineNanos)),
                 (broker, deadline) -> commands.stream()
                         .<CommandResult>map(command -> execute(route, command, resource, deadline))
                         .toList());
@@ -187,24 +190,20 @@ public final class ShardCommands {
         }
     }
 
-    private <R extends CommandResult> ExecuteResponse handleExecute(
-            Route route, ShardCommand<R> command, long deadlineNanos) {
+    private <R extends CommandResult> CompletableFuture<ExecuteResponse> handleExecute(
+            CallScope scope, Route route, ShardCommand<R> command) {
         String resource = "shard/" + route.shard();
         if (!CommandTypes.isForwardable(command)) {
             throw Faults.invalid(
                     resource, "This command cannot be forwarded. The client must send it to the shard's leader.");
         }
-        return CommandTypes.encodeResult(command, executeHere(route, command, resource, deadlineNanos));
+        return submitHere(scope, route, command, resource)
+                .thenApply(result -> CommandTypes.encodeResult(command, result));
     }
 
     /** Executes a command on this broker, which leads the shard. */
     public <R extends CommandResult> R here(int shard, ShardCommand<R> command, String resource, long deadlineNanos) {
-        Shard led = partitions.shard(shard);
-        if (command instanceof ShardCommand.CreateGroup create) {
-            groupLimit.take(shard, led, create.name(), partitions.image());
-        }
-        return Waiting.await(led.execute(command, deadlineNanos), resource, deadlineNanos, nanos)
-                .orThrow(resource);
+        return router.await(deadlineNanos, scope -> propose(scope, partitions.shard(shard), command, resource));
     }
 
     /**
@@ -213,7 +212,7 @@ public final class ShardCommands {
      * @return the topics that have more rows
      */
     public List<UUID> dropTopics(Route route, List<UUID> topics, long deadlineNanos) {
-        return leaders.call(
+        return router.call(
                 route.shard(),
                 router.policy(route, deadlineNanos).withShortAttempts(),
                 () -> dropTopicsHere(route, topics, deadlineNanos),
@@ -228,7 +227,7 @@ public final class ShardCommands {
                 .setMetadataVersion(route.metadataVersion())
                 .addAllTopicIds(topics.stream().map(IdBytes::of).toList())
                 .build();
-        return leaders
+        return router
                 .callBroker(broker, PeerServiceGrpc.getDropTopicsMethod(), request, deadlineNanos)
                 .getUnfinishedIdsList()
                 .stream()
@@ -267,7 +266,7 @@ public final class ShardCommands {
         List<ShardCommand<?>> drops = topics.stream()
                 .<ShardCommand<?>>map(id -> new ShardCommand.DropPartitions(id, rows))
                 .toList();
-        List<CommandResult> results = router.covering(route, led -> executeTogether(led, drops, deadlineNanos));
+        List<CommandResult> results = partitions.covering(route, led -> executeTogether(led, drops, deadlineNanos));
         return IntStream.range(0, topics.size())
                 .filter(i -> ((ShardCommand.PartitionsDropped) results.get(i)).more())
                 .mapToObj(topics::get)
@@ -283,7 +282,7 @@ public final class ShardCommands {
                     .setShard(home)
                     .setName(name.key())
                     .build();
-            return leaders.call(
+            return router.call(
                     home,
                     router.policy(new Route(home, image), deadlineNanos).withShortAttempts(),
                     PeerServiceGrpc.getFindGroupMethod(),
@@ -335,14 +334,13 @@ public final class ShardCommands {
                                 .setSinceMillis(sinceMillis)
                                 .build();
                         List<Integer> expected = areAllCreated ? numbers : List.of();
-                        all.putAll(leaders.call(
+                        all.putAll(router.call(
                                 shard,
                                 router.policy(new Route(shard, image), deadlineNanos)
                                         .withShortAttempts(),
                                 () -> decode(handleBounds(request), topic, expected),
                                 (broker, deadline) -> decode(
-                                        leaders.callBroker(
-                                                broker, PeerServiceGrpc.getBoundsMethod(), request, deadline),
+                                        router.callBroker(broker, PeerServiceGrpc.getBoundsMethod(), request, deadline),
                                         topic,
                                         expected)));
                     });

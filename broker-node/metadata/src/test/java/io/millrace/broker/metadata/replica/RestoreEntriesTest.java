@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.leader.LeaderClient;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
@@ -18,6 +17,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.restore.RestoreChanges;
 import io.millrace.broker.metadata.routing.MetadataChange;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.name.Namespace;
 import io.millrace.internal.v1.MetadataEntry;
@@ -48,7 +48,11 @@ final class RestoreEntriesTest {
     private final MetadataView view = new MetadataView(() -> {});
     private final List<String> written = new ArrayList<>();
     private final MetadataShard metadata = MetadataShard.inCluster(
-            view, this::apply, LeaderClient.standalone(System::nanoTime), Duration.ofMinutes(1), System::nanoTime);
+            view,
+            this::apply,
+            Router.standalone(() -> ClusterImage.EMPTY, System::nanoTime),
+            Duration.ofMinutes(1),
+            System::nanoTime);
     private final RestoreEntries entries = new RestoreEntries(metadata, IdBytes.of(new UUID(4, 4)));
 
     RestoreEntriesTest() {
@@ -191,7 +195,7 @@ final class RestoreEntriesTest {
                     old.offer(taken.image());
                     return new MetadataChange(taken.image().version(), taken.producerIds());
                 },
-                LeaderClient.standalone(System::nanoTime),
+                Router.standalone(() -> ClusterImage.EMPTY, System::nanoTime),
                 Duration.ofMinutes(1),
                 System::nanoTime));
         assertThat(ids.next(Caller.BROKER)).isZero();

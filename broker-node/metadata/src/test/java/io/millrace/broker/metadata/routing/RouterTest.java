@@ -1,10 +1,12 @@
-package io.millrace.broker.leader;
+package io.millrace.broker.metadata.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.MethodDescriptor;
 import io.millrace.broker.cluster.LeaderTable;
+import io.millrace.broker.leader.PeerTransport;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -20,20 +22,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-class LeaderClientTest {
+class RouterTest {
     private static final int SHARD = 5;
     private static final int SELF = 1;
 
     private final LeaderTable leaders = new LeaderTable();
-    private final LeaderClient client = LeaderClient.inCluster(
+    private final Router client = Router.inCluster(
             SELF,
             leaders,
             new PeerTransport() {
                 @Override
-                public <Q, A> A call(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+                public <Q, A> CompletableFuture<A> call(
+                        int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
                     throw Fault.of(ErrorCode.CORRUPT, "broker/" + broker, "").asException();
                 }
             },
+            broker -> true,
+            () -> ClusterImage.EMPTY,
             System::nanoTime);
 
     private int call(long deadlineNanos, long searchDeadlineNanos, IntUnaryOperator attempt) {
@@ -113,7 +118,7 @@ class LeaderClientTest {
 
     @Test
     void aStandaloneBrokerHasNoFailover() {
-        LeaderClient alone = LeaderClient.standalone(System::nanoTime);
+        Router alone = Router.standalone(() -> ClusterImage.EMPTY, System::nanoTime);
         AtomicInteger attempts = new AtomicInteger();
         FaultException unavailable =
                 Fault.of(ErrorCode.SHARD_UNAVAILABLE, "", "").asException();
