@@ -15,8 +15,10 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Partitions;
-import io.millrace.broker.metadata.routing.Route;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -213,16 +215,16 @@ public record Erasures(
     }
 
     private EraseStepResponse step(PartitionId partition, EraseStepRequest.Builder request) {
-        long deadline = nanos.getAsLong() + CALL.toNanos();
-        return commands.router().run(deadline, image -> {
-            int shard = Partitions.shardOf(image, partition);
-            return commands.router()
-                    .call(
-                            shard,
-                            commands.router().policy(new Route(shard, image), deadline),
-                            PeerServiceGrpc.getEraseStepMethod(),
-                            request.setShard(shard).build());
-        });
+        Router router = commands.router();
+        return router.await(
+                router.deadline(CALL),
+                scope -> router.atLeader(
+                        scope,
+                        CallTarget.partition(partition),
+                        CallPolicy.FAILOVER,
+                        leader -> leader.call(
+                                PeerServiceGrpc.getEraseStepMethod(),
+                                request.setShard(leader.shard()).build())));
     }
 
     private static void checkNotCancelled(Topic topic, Listener listener) {

@@ -300,7 +300,7 @@ public record ClassicGroups(
         QualifiedName qualified = caller.qualify(name);
         Route home = new Route(partitions.home(qualified), partitions.image());
         boolean confirms = isStable && partitions.image().formats() >= Formats.THIRD;
-        partitions.awaitReadable(home, confirms, deadlineNanos, nanos);
+        var unused = commands.router().await(deadlineNanos, scope -> partitions.readable(scope, home, confirms));
         Group group = partitions.shard(home.shard()).groups().get(qualified.key());
         if (group == null) {
             return List.of();

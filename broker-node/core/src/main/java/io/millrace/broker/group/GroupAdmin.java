@@ -143,7 +143,8 @@ public record GroupAdmin(
     private List<Reset> carryOut(HomeGroup known, List<PositionOrder> orders, long deadlineNanos) {
         ClusterImage image = partitions.image();
         List<Reset> results = new ArrayList<>();
-        for (PositionStanding one : positions.carryOut(known.id(), orders, () -> deadlineNanos)) {
+        for (PositionStanding one :
+                commands.router().await(deadlineNanos, scope -> positions.carryOut(scope, known.id(), orders))) {
             Topic topic = image.topic(one.partition().topic());
             results.add(new Reset(topic == null ? one.partition().topic().toString() : topic.name(), one));
         }
@@ -263,8 +264,10 @@ public record GroupAdmin(
                                 deadlineNanos,
                                 image -> image.servingShards().stream()
                                         .allMatch(shard -> positions
-                                                .all(new Route(shard, image), known.id(), deadlineNanos)
-                                                .isEmpty()))
+                                                .byShard(image, List.of(shard), known.id(), false, deadlineNanos)
+                                                .values()
+                                                .stream()
+                                                .allMatch(one -> one.get().isEmpty())))
                 // The cheaper reads above may come from former leaders.
                 && positions
                         .read(known.id(), ClusterImage::servingShards, true, deadlineNanos)

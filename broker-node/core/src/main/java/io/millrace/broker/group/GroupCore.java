@@ -54,8 +54,7 @@ public record GroupCore(
             LongSupplier nanos,
             RandomGenerator random) {
         LedPositions led = new LedPositions(partitions, fetches, nanos);
-        GroupPositions positions =
-                new GroupPositions(commands.router(), new PositionCalls(commands.router(), led), blocking, nanos);
+        GroupPositions positions = new GroupPositions(commands, new PositionCalls(commands.router(), led), blocking);
         ClassicLink link = new ClassicLink(nanos);
         GroupMemory memory = new GroupMemory(bytesInFlight, nanos);
         GroupCoordinator coordinator = new GroupCoordinator(

@@ -210,13 +210,12 @@ public record GroupInspector(
             image = partitions.image();
             silent.clear();
             positions
-                    .all(image, image.servingShards(), known.id(), deadlineNanos)
+                    .byShard(image, image.servingShards(), known.id(), false, deadlineNanos)
                     .forEach((shard, answer) -> {
-                        try {
-                            Waiting.await(answer, known.resource(), deadlineNanos, nanos)
-                                    .forEach(one -> standings.put(one.partition(), one));
-                        } catch (FaultException e) {
-                            silent.put(shard, e.fault());
+                        if (answer.fault() == null) {
+                            answer.get().forEach(one -> standings.put(one.partition(), one));
+                        } else {
+                            silent.put(shard, answer.fault());
                         }
                     });
         } while (!silent.isEmpty() && commands.router().mayRepeat(image, deadlineNanos));

@@ -5,10 +5,10 @@ import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
-import io.millrace.broker.metadata.routing.Route;
-import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
@@ -60,19 +60,17 @@ public record GroupSettings(Partitions partitions, ShardCommands commands, Share
     private Map<String, String> call(QualifiedName name, Map<String, String> changes, long deadlineNanos) {
         Formats.require(Formats.THIRD, partitions.image(), "A group config");
         Groups.checkNativeName(name, partitions.image());
-        Router router = commands.router();
         GroupSettingsRequest request = GroupSettingsRequest.newBuilder()
                 .setName(name.key())
                 .putAllChanges(changes)
                 .build();
-        return router.run(deadlineNanos, image -> {
-                    Route home = new Route(partitions.home(name), image);
-                    return router.call(
-                            home.shard(),
-                            router.policy(home, deadlineNanos).withShortAttempts(),
-                            PeerServiceGrpc.getGroupSettingsMethod(),
-                            request);
-                })
+        return commands.router()
+                .call(
+                        CallTarget.home(name),
+                        CallPolicy.QUICK_FAILOVER,
+                        PeerServiceGrpc.getGroupSettingsMethod(),
+                        request,
+                        deadlineNanos)
                 .getSettingsMap();
     }
 

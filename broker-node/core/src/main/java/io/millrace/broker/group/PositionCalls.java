@@ -1,7 +1,9 @@
 package io.millrace.broker.group;
 
 import com.google.protobuf.ByteString;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.PositionOrder;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.Route;
@@ -18,61 +20,55 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Subscription;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The Positions call between brokers, which reads and changes a group's positions in one shard. Thread safe. */
 final class PositionCalls {
-    private final Router router;
     private final LedPositions led;
     private final FaultCodec faults;
 
     /** Registers the handler of the call. */
     PositionCalls(Router router, LedPositions led) {
-        this.router = router;
         this.led = led;
         this.faults = new FaultCodec(router.self());
-        router.handlers().register(PeerServiceGrpc.getPositionsMethod(), this::handle);
+        router.handlers().registerAsync(PeerServiceGrpc.getPositionsMethod(), this::handle);
     }
 
-    private PositionsResponse handle(PositionsRequest request, long deadlineNanos) {
+    private CompletableFuture<PositionsResponse> handle(PositionsRequest request, CallScope scope) {
         Route route = new Route(request.getShard(), request.getMetadataVersion(), request.getArrivalVersion());
-        return encode(answer(
-                route, IdBytes.requested(request.getGroupId()), orders(request), request.getBarrier(), deadlineNanos));
+        return answer(scope, route, IdBytes.requested(request.getGroupId()), orders(request), request.getBarrier())
+                .thenApply(this::encode);
     }
 
-    private List<PositionStanding> answer(
-            Route route, UUID group, List<PositionOrder> orders, boolean isConfirmed, long deadlineNanos) {
-        Supplier<List<PositionStanding>> answer = () -> led.answer(route.shard(), group, orders, deadlineNanos);
+    private CompletableFuture<List<PositionStanding>> answer(
+            CallScope scope, Route route, UUID group, List<PositionOrder> orders, boolean isConfirmed) {
+        Supplier<List<PositionStanding>> answer = () -> led.answer(route.shard(), group, orders, scope.deadlineNanos());
         if (!orders.isEmpty()) {
-            return answer.get();
+            return scope.supply(answer);
         }
-        led.partitions().awaitReadable(route, isConfirmed, deadlineNanos, led.nanos());
-        return led.partitions().covering(route, shard -> answer.get());
+        return led.partitions()
+                .readable(scope, route, isConfirmed)
+                .thenCompose(readable -> led.partitions().covering(route, shard -> scope.supply(answer)));
     }
 
-    /** Returns all positions of a group in a shard, from a leader that has confirmed its leadership. */
-    List<PositionStanding> confirmed(Route route, UUID group, long deadlineNanos) {
+    /**
+     * Runs {@link LedPositions#answer} at the leader of a shard.
+     *
+     * @param isConfirmed whether the leader confirms its leadership before a read
+     */
+    CompletableFuture<List<PositionStanding>> call(
+            Destination leader, UUID group, List<PositionOrder> orders, boolean isConfirmed) {
+        if (leader.isLocal()) {
+            return answer(leader.scope(), leader.route(), group, orders, isConfirmed);
+        }
         PositionsRequest request =
-                encode(route, group, List.of()).toBuilder().setBarrier(true).build();
-        return decode(router.call(
-                route.shard(),
-                router.policy(route, deadlineNanos).withShortAttempts(),
-                PeerServiceGrpc.getPositionsMethod(),
-                request));
+                encode(leader.route(), group, orders).setBarrier(isConfirmed).build();
+        return leader.call(PeerServiceGrpc.getPositionsMethod(), request).thenApply(PositionCalls::decode);
     }
 
-    /** Runs {@link LedPositions#answer} at the leader of the shard. */
-    List<PositionStanding> call(Route route, UUID group, List<PositionOrder> orders, long deadlineNanos) {
-        return router.call(
-                route.shard(),
-                router.policy(route, deadlineNanos).withShortAttempts(),
-                () -> answer(route, group, orders, false, deadlineNanos),
-                (broker, deadline) -> decode(router.callBroker(
-                        broker, PeerServiceGrpc.getPositionsMethod(), encode(route, group, orders), deadline)));
-    }
-
-    private static PositionsRequest encode(Route route, UUID group, List<PositionOrder> orders) {
+    private static PositionsRequest.Builder encode(Route route, UUID group, List<PositionOrder> orders) {
         PositionsRequest.Builder request = PositionsRequest.newBuilder()
                 .setShard(route.shard())
                 .setMetadataVersion(route.metadataVersion())
@@ -90,7 +86,7 @@ final class PositionCalls {
                                 case PLAN_RESET -> PositionOrderKind.PLAN_RESET;
                             });
         }
-        return request.build();
+        return request;
     }
 
     /** @throws io.millrace.error.FaultException INVALID_REQUEST */

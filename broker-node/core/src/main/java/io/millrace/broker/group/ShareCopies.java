@@ -2,7 +2,8 @@ package io.millrace.broker.group;
 
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
-import io.millrace.broker.metadata.routing.Route;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
@@ -34,14 +35,12 @@ public record ShareCopies(ClassicGroups classic) {
                 .putAllStartOffsets(offsets)
                 .build();
         Router router = classic.commands().router();
-        var unused = router.run(deadlineNanos, image -> {
-            Route home = new Route(image.homeShard(name), image);
-            return router.call(
-                    home.shard(),
-                    router.policy(home, deadlineNanos),
-                    PeerServiceGrpc.getCopyShareGroupMethod(),
-                    request);
-        });
+        var unused = router.call(
+                CallTarget.home(name),
+                CallPolicy.FAILOVER,
+                PeerServiceGrpc.getCopyShareGroupMethod(),
+                request,
+                deadlineNanos);
     }
 
     private CopyShareGroupResponse handle(CopyShareGroupRequest request, long deadlineNanos) {

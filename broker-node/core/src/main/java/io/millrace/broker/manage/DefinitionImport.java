@@ -9,7 +9,7 @@ import io.millrace.broker.manage.ImportTarget.Mode;
 import io.millrace.broker.manage.SkippedItems.Severity;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.ItemResult;
-import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.broker.metadata.routing.RequestWorkers;
 import io.millrace.broker.metadata.topic.PolicyAdmin;
 import io.millrace.broker.name.Namespace;
 import io.millrace.common.Faults;
@@ -179,7 +179,7 @@ final class DefinitionImport {
     private <T> List<Item<T>> create(List<Item<T>> items, Function<Item<T>, Boolean> creation) {
         List<Item<T>> existing = new ArrayList<>();
         for (List<Item<T>> some : Lists.partition(items, CONCURRENT_ITEMS)) {
-            List<ItemResult<Boolean>> results = Parallel.each(some, creation);
+            List<ItemResult<Boolean>> results = RequestWorkers.each(some, creation);
             for (int i = 0; i < some.size(); i++) {
                 Fault fault = results.get(i).fault();
                 if (fault != null) {

@@ -10,8 +10,6 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.metadata.image.ShareRules;
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.broker.metadata.routing.ItemResult;
-import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.Router;
@@ -30,7 +28,6 @@ import io.millrace.internal.v1.ShareOffsetsRequest;
 import io.millrace.internal.v1.ShareOffsetsResponse;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
@@ -151,15 +148,12 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
 
     /** Replaces the start offsets of a link's copy. A partition that is no longer a mirror refuses that. */
     public void importOffsets(Named copy, Map<Integer, Long> offsets, long deadlineNanos) {
-        List<ItemResult<QueueResult>> results = Parallel.each(List.copyOf(offsets.entrySet()), offset -> {
-            PartitionId id = Partitions.idOf(copy.topic(), offset.getKey());
-            var command = new ShardCommand.OnQueue(
-                    id, copy.queue().id(), new QueueChange.Import(offset.getValue(), List.of(), 0));
-            return admin.commands()
-                    .execute(id, command, copy.queue().resource(), deadlineNanos)
-                    .result();
-        });
-        if (!results.stream().allMatch(result -> result.get() instanceof QueueResult.Imported)) {
+        Collection<QueueResult> results = admin.onPartitions(
+                copy.topic(),
+                copy.queue(),
+                Maps.transformValues(offsets, offset -> new QueueChange.Import(offset, List.of(), 0)),
+                deadlineNanos);
+        if (!results.stream().allMatch(result -> result instanceof QueueResult.Imported)) {
             throw notReady(copy.queue().resource());
         }
     }
@@ -186,25 +180,20 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
         List<PartitionId> all = numbers.stream()
                 .map(number -> Partitions.idOf(queue.topic(), number))
                 .toList();
-        return router.each(all, deadlineNanos, (route, ids) -> {
-            List<Integer> some = Lists.transform(ids, PartitionId::number);
-            ShareOffsetsRequest request = ShareOffsetsRequest.newBuilder()
-                    .setTopicId(IdBytes.of(topic))
-                    .setQueueId(IdBytes.of(queue.queue().id()))
-                    .addAllNumbers(some)
-                    .putAllResets(Maps.filterKeys(resets, Set.copyOf(some)::contains))
-                    .build();
-            return router
-                    .call(
-                            route.shard(),
-                            router.policy(route, deadlineNanos).withShortAttempts(),
-                            PeerServiceGrpc.getShareOffsetsMethod(),
-                            request)
-                    .getPartitionsList()
-                    .stream()
-                    .map(one -> standing(topic, one))
-                    .toList();
-        });
+        return router.await(
+                deadlineNanos,
+                scope -> admin.commands().positions(scope, all, (leader, ids) -> {
+                    List<Integer> some = Lists.transform(ids, PartitionId::number);
+                    ShareOffsetsRequest request = ShareOffsetsRequest.newBuilder()
+                            .setTopicId(IdBytes.of(topic))
+                            .setQueueId(IdBytes.of(queue.queue().id()))
+                            .addAllNumbers(some)
+                            .putAllResets(Maps.filterKeys(resets, Set.copyOf(some)::contains))
+                            .build();
+                    return leader.call(PeerServiceGrpc.getShareOffsetsMethod(), request)
+                            .thenApply(response ->
+                                    Lists.transform(response.getPartitionsList(), one -> standing(topic, one)));
+                }));
     }
 
     private static PositionStanding standing(UUID topic, ShareOffset in) {

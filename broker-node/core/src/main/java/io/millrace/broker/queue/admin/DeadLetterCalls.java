@@ -4,9 +4,10 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.produce.PlainRecords;
@@ -38,19 +39,18 @@ final class DeadLetterCalls {
 
     /** Returns a result for each letter. */
     PublishResponse publish(Topic to, int partition, List<Plain> letters, long deadlineNanos) {
-        return router.call(
-                Partitions.shardOf(to, partition),
-                RetryPolicy.of(fault -> false, deadlineNanos),
-                () -> publishHere(to, letters, deadlineNanos),
-                (broker, deadline) -> router.callBroker(
-                        broker,
+        Router.Call<PublishResponse> call = leader -> leader.isLocal()
+                ? leader.scope().supply(() -> publishHere(to, letters, deadlineNanos))
+                : leader.call(
                         PeerServiceGrpc.getPublishDeadLettersMethod(),
                         PublishDeadLettersRequest.newBuilder()
                                 .setTopicId(IdBytes.of(to.id()))
                                 .setNumber(partition)
                                 .addAllRecords(Lists.transform(letters, DeadLetterCalls::encode))
-                                .build(),
-                        deadline));
+                                .build());
+        return router.await(
+                deadlineNanos,
+                scope -> router.atLeader(scope, CallTarget.partition(to, partition), CallPolicy.ONCE, call));
     }
 
     private PublishResponse handle(PublishDeadLettersRequest request, long deadlineNanos) {

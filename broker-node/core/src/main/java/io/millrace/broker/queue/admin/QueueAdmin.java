@@ -12,6 +12,7 @@ import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataTerm;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Route;
@@ -34,8 +35,10 @@ import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueResult;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.LongSupplier;
@@ -176,6 +179,25 @@ public record QueueAdmin(
             }
             return results;
         });
+    }
+
+    /** Applies a change of its own to each of some partitions, and returns their results in any order. */
+    public Collection<QueueResult> onPartitions(
+            Topic topic, QueueEntry queue, Map<Integer, QueueChange> changes, long deadlineNanos) {
+        Topic now = Partitions.asOf(partitions.image(), topic);
+        var results = commands.inBatches(
+                changes.entrySet(),
+                change -> Partitions.shardOf(now, change.getKey()),
+                deadlineNanos,
+                (scope, change) -> {
+                    PartitionId id = new PartitionId(topic.id(), change.getKey());
+                    return commands.submit(
+                            scope,
+                            CallTarget.partition(id),
+                            new OnQueue(id, queue.id(), change.getValue()),
+                            queue.resource());
+                });
+        return results.values().stream().map(one -> one.get().result()).toList();
     }
 
     /** Executes a command for one partition. */

@@ -1,6 +1,6 @@
 package io.millrace.kafka.api.group;
 
-import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.broker.metadata.routing.RequestWorkers;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.Api;
 import io.millrace.kafka.api.KafkaCore;
@@ -20,7 +20,7 @@ record DeleteGroups(KafkaCore core) implements Api.Handler<DeleteGroupsRequestDa
         return KafkaCore.run(core.calls(), () -> {
             List<String> names = request.groupsNames().stream().distinct().toList();
             DeleteGroupsResponseData response = new DeleteGroupsResponseData();
-            Parallel.each(
+            RequestWorkers.each(
                             names,
                             name -> ResponseItems.deletedGroup()
                                     .setGroupId(name)

@@ -3,9 +3,10 @@ package io.millrace.broker.metadata.replica;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
-import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.quota.QuotaCodec;
 import io.millrace.broker.metadata.quota.QuotaKey;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.MetadataChange;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
@@ -84,30 +85,30 @@ public final class MetadataShard {
      */
     public static MetadataShard inCluster(
             MetadataView view, LocalChanges local, Router router, Duration timeout, LongSupplier nanos) {
-        return new MetadataShard(
-                view,
-                (entry, deadline) -> router.call(
-                        ShardEntry.METADATA_SHARD,
-                        router.failover(deadline)
-                                .withSearchDeadline(isFirst(entry) ? nanos.getAsLong() + SEARCH_NANOS : deadline),
-                        () -> local.change(entry),
-                        (broker, attemptDeadline) -> MetadataChange.decode(router.callBroker(
-                                broker,
-                                PeerServiceGrpc.getChangeMetadataMethod(),
-                                ChangeMetadataRequest.newBuilder()
-                                        .setEntry(entry)
-                                        .build(),
-                                attemptDeadline))),
-                (entry, fingerprint, deadline) -> MetadataChange.decode(router.call(
-                        ShardEntry.METADATA_SHARD,
-                        router.failover(deadline).withSearchDeadline(nanos.getAsLong() + SEARCH_NANOS),
-                        PeerServiceGrpc.getChangeMetadataMethod(),
-                        ChangeMetadataRequest.newBuilder()
-                                .setEntry(entry)
-                                .setPlacementFingerprint(fingerprint)
-                                .build())),
-                timeout,
-                nanos);
+        CallPolicy forClients = CallPolicy.FAILOVER.withSearchTimeout(Duration.ofNanos(SEARCH_NANOS));
+        Changes changes = (entry, deadline) -> router.await(
+                deadline,
+                scope -> router.atLeader(
+                        scope,
+                        CallTarget.METADATA,
+                        isFirst(entry) ? forClients : CallPolicy.FAILOVER,
+                        leader -> leader.isLocal()
+                                ? scope.supply(() -> local.change(entry))
+                                : leader.call(
+                                                PeerServiceGrpc.getChangeMetadataMethod(),
+                                                request(entry).build())
+                                        .thenApply(MetadataChange::decode)));
+        PlacementChanges placementChanges = (entry, fingerprint, deadline) -> MetadataChange.decode(router.call(
+                CallTarget.METADATA,
+                forClients,
+                PeerServiceGrpc.getChangeMetadataMethod(),
+                request(entry).setPlacementFingerprint(fingerprint).build(),
+                deadline));
+        return new MetadataShard(view, changes, placementChanges, timeout, nanos);
+    }
+
+    private static ChangeMetadataRequest.Builder request(MetadataEntry.Builder entry) {
+        return ChangeMetadataRequest.newBuilder().setEntry(entry);
     }
 
     /**

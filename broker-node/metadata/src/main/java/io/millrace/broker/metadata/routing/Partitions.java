@@ -4,6 +4,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.cluster.LeaderTable.Leader;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
@@ -24,7 +25,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntFunction;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -299,34 +299,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
      *
      * @param route with version 0, the request is not checked
      */
-    public <T> T covering(Route route, Function<Shard, T> request) {
-        Shard led = shard(route.shard());
-        long version = route.metadataVersion() == 0 ? Long.MAX_VALUE : route.metadataVersion();
-        led.reassignments().checkRouting(version);
-        T result = request.apply(led);
-        led.reassignments().checkRouting(version); // a reassignment may have ended meanwhile
-        return result;
-    }
-
-    /**
-     * Precedes a read in a shard that this broker leads. A former leader may lack what has moved to its shard, and would
-     * answer that it does not exist. So a replica that lacks the last move must commit a barrier first. Blocks.
-     *
-     * @param isConfirmed whether a former leader must not answer at all. Needs formats 3
-     */
-    public void awaitReadable(Route route, boolean isConfirmed, long deadlineNanos, LongSupplier nanos) {
-        Shard led = shard(route.shard());
-        if (isConfirmed || !led.reassignments().hasApplied(route.arrivalVersion())) {
-            Waiting.await(
-                    led.execute(new ShardCommand.ReadBarrier(), deadlineNanos),
-                    "shard/" + led.id(),
-                    deadlineNanos,
-                    nanos);
-        }
-    }
-
-    /** As {@link #covering}, for a request that does not block. */
-    public <T> CompletableFuture<T> coveringAsync(Route route, Function<Shard, CompletableFuture<T>> request) {
+    public <T> CompletableFuture<T> covering(Route route, Function<Shard, CompletableFuture<T>> request) {
         Shard led = shard(route.shard());
         long version = route.metadataVersion() == 0 ? Long.MAX_VALUE : route.metadataVersion();
         led.reassignments().checkRouting(version);
@@ -334,5 +307,21 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
             led.reassignments().checkRouting(version); // A reassignment may have ended meanwhile.
             return result;
         });
+    }
+
+    /**
+     * Precedes a read in a shard that this broker leads. A former leader may lack what has moved to its shard, and would
+     * answer that it does not exist. So a replica that lacks the last move must commit a barrier first.
+     *
+     * @param isConfirmed whether a former leader must not answer at all. Needs formats 3
+     */
+    public CompletableFuture<Shard> readable(CallScope scope, Route route, boolean isConfirmed) {
+        Shard led = shard(route.shard());
+        if (!isConfirmed && led.reassignments().hasApplied(route.arrivalVersion())) {
+            return CompletableFuture.completedFuture(led);
+        }
+        return scope.resumeByDeadline(
+                        led.execute(new ShardCommand.ReadBarrier(), scope.deadlineNanos()), "shard/" + led.id())
+                .thenApply(committed -> led);
     }
 }

@@ -1,7 +1,11 @@
 package io.millrace.broker.metadata.routing;
 
+import com.google.common.collect.Maps;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.PartitionId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -52,5 +56,17 @@ public record PositionStanding(
 
     public static PositionStanding failed(PartitionId partition, Fault fault) {
         return new PositionStanding(partition, fault, -1, -1, 0, null, -1, -1, Lag.NONE, 0, 0, Commit.NONE);
+    }
+
+    static Map<PartitionId, ItemResult<PositionStanding>> toResults(List<PositionStanding> standings) {
+        return Maps.transformValues(
+                Maps.uniqueIndex(standings, PositionStanding::partition),
+                one -> one.fault == null ? ItemResult.of(one) : ItemResult.failed(one.fault));
+    }
+
+    static List<PositionStanding> fromResults(Map<PartitionId, ItemResult<PositionStanding>> results) {
+        List<PositionStanding> standings = new ArrayList<>();
+        results.forEach((id, one) -> standings.add(one.fault() == null ? one.get() : failed(id, one.fault())));
+        return standings;
     }
 }

@@ -1,6 +1,5 @@
 package io.millrace.broker.metadata.routing;
 
-import com.google.common.collect.Lists;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.grpc.MethodDescriptor;
 import io.millrace.broker.cluster.LeaderTable;
@@ -12,28 +11,23 @@ import io.millrace.broker.leader.Retry;
 import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.common.Faults;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.replication.state.PartitionId;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -274,52 +268,6 @@ public final class Router {
     }
 
     // The methods below block, and serve the features that do not use the three operations yet.
-
-    /**
-     * Reads or changes offsets with calls to the shards of their partitions, and repeats those that a move may have
-     * failed. Blocks.
-     *
-     * @return a result or fault for each partition, in any order; nothing if its topic was deleted before
-     */
-    public List<PositionStanding> each(
-            List<PartitionId> all,
-            long deadlineNanos,
-            BiFunction<Route, List<PartitionId>, List<PositionStanding>> call) {
-        Map<PartitionId, PositionStanding> results = new LinkedHashMap<>();
-        Retry retry = retry(ShardEntry.METADATA_SHARD);
-        for (List<PartitionId> open = all; !open.isEmpty(); ) {
-            ClusterImage image = image();
-            List<PartitionId> existing =
-                    open.stream().filter(id -> image.topic(id.topic()) != null).toList();
-            existing.stream()
-                    .collect(Collectors.groupingBy(id -> new Route(Partitions.shardOf(image, id), image)))
-                    .forEach((route, inShard) -> {
-                        for (List<PartitionId> some : Lists.partition(inShard, 500)) {
-                            try {
-                                call.apply(route, some).forEach(one -> results.put(one.partition(), one));
-                            } catch (FaultException e) {
-                                some.forEach(id -> results.put(id, PositionStanding.failed(id, e.fault())));
-                            }
-                        }
-                    });
-            open = existing.stream()
-                    .filter(id -> mayHaveMoved(results.get(id), image, deadlineNanos))
-                    .toList();
-            if (!open.isEmpty()) {
-                retry.await(deadlineNanos - clock.getAsLong());
-            }
-        }
-        return List.copyOf(results.values());
-    }
-
-    private boolean mayHaveMoved(@Nullable PositionStanding result, ClusterImage used, long deadlineNanos) {
-        if (result == null || result.fault() == null || deadlineNanos - clock.getAsLong() <= 0) {
-            return false;
-        }
-        ErrorCode code = result.fault().code();
-        return (isFailover(code) || code == ErrorCode.TOPIC_NOT_READY)
-                && (used.layout().isReassigning(result.partition()) || mayRepeat(used, deadlineNanos));
-    }
 
     /** Returns the policy of one call. It waits for an election, and for the end of a fence. */
     public RetryPolicy policy(Route route, long deadlineNanos) {

@@ -1,25 +1,22 @@
 package io.millrace.broker.metadata.routing;
 
+import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.leader.PeerHandlers;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.common.Faults;
-import io.millrace.internal.v1.BoundsRequest;
-import io.millrace.internal.v1.BoundsResponse;
 import io.millrace.internal.v1.DropTopicsRequest;
 import io.millrace.internal.v1.DropTopicsResponse;
 import io.millrace.internal.v1.ExecuteRequest;
 import io.millrace.internal.v1.ExecuteResponse;
 import io.millrace.internal.v1.FindGroupRequest;
 import io.millrace.internal.v1.FindGroupResponse;
-import io.millrace.internal.v1.PartitionBounds;
 import io.millrace.internal.v1.PeerServiceGrpc;
-import io.millrace.replication.PartitionStatus;
-import io.millrace.replication.RetentionOutlook;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.Group;
@@ -27,15 +24,16 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.command.CommandTypes;
-import io.millrace.replication.state.expiry.Pin;
 import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import io.millrace.replication.state.row.MembersRow;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -50,10 +48,13 @@ public final class ShardCommands {
     /** The maximum number of topics of {@link #dropTopics}. */
     public static final int MAX_DROPPED_TOPICS = 100;
 
+    /** The number of commands that {@link #inBatches} has in flight for each shard. */
+    private static final int COMMANDS_PER_SHARD = 16;
+
     private final Partitions partitions;
     private final Router router;
-    private final LongSupplier nanos;
     private final GroupLimit groupLimit;
+    private final BoundsCalls bounds;
 
     /**
      * Creates the commands, and registers the handlers of their calls.
@@ -63,16 +64,16 @@ public final class ShardCommands {
     public ShardCommands(Partitions partitions, int maxGroups, Router router, LongSupplier nanos) {
         this.partitions = partitions;
         this.router = router;
-        this.nanos = nanos;
         this.groupLimit = new GroupLimit(maxGroups, nanos);
+        this.bounds = new BoundsCalls(partitions, router);
         PeerHandlers handlers = router.handlers();
         handlers.registerAsync(
                 PeerServiceGrpc.getExecuteMethod(),
                 (request, scope) -> handleExecute(
                         scope, new Route(request.getShard(), request.getMetadataVersion()), decode(request)));
-        handlers.register(PeerServiceGrpc.getDropTopicsMethod(), this::handleDropTopics);
+        handlers.registerAsync(PeerServiceGrpc.getDropTopicsMethod(), this::handleDropTopics);
         handlers.register(PeerServiceGrpc.getFindGroupMethod(), (request, deadline) -> handleFindGroup(request));
-        handlers.register(PeerServiceGrpc.getBoundsMethod(), (request, deadline) -> handleBounds(request));
+        handlers.register(PeerServiceGrpc.getBoundsMethod(), (request, deadline) -> bounds.handle(request));
     }
 
     public GroupLimit groupLimit() {
@@ -134,7 +135,7 @@ public final class ShardCommands {
     private <R extends CommandResult> CompletableFuture<R> submitHere(
             CallScope scope, Route route, ShardCommand<R> command, String resource) {
         return coversShard(command)
-                ? partitions.coveringAsync(route, led -> propose(scope, led, command, resource))
+                ? partitions.covering(route, led -> propose(scope, led, command, resource))
                 : propose(scope, partitions.shard(route.shard()), command, resource);
     }
 
@@ -157,27 +158,75 @@ public final class ShardCommands {
 
     /** Executes commands in their order, and throws the first refusal. They share one log entry if this broker leads. */
     public void executeAll(Route route, List<ShardCommand<?>> commands, long deadlineNanos) {
-        String resource = "shard/" + route.shard();
-        var unused = router.call(
-                route.shard(),
-                router.policy(route, deadlineNanos),
-                () -> partitions.covering(route, led -> executeTogether(led, commands, deadlineNanos)),
-                (broker, deadline) -> commands.stream()
-                        .<CommandResult>map(command -> execute(route, command, resource, deadline))
-                        .toList());
+        var unused = router.await(
+                deadlineNanos,
+                scope -> router.atLeader(
+                        scope,
+                        route,
+                        CallPolicy.QUICK_FAILOVER,
+                        leader -> leader.isLocal()
+                                ? submitTogether(scope, route, commands).thenApply(results -> true)
+                                : Steps.inOrder(
+                                        commands, command -> submit(scope, route, command, "shard/" + route.shard()))));
     }
 
-    private List<CommandResult> executeTogether(Shard led, List<ShardCommand<?>> commands, long deadlineNanos) {
-        String resource = "shard/" + led.id();
-        List<CommandResult> results = new ArrayList<>();
-        for (CompletableFuture<CommandResult> proposed : led.executeTogether(commands, deadlineNanos)) {
-            CommandResult result = Waiting.await(proposed, resource, deadlineNanos, nanos);
-            if (result instanceof CommandResult.Refused refused) {
-                throw refused.fault(resource).asException();
-            }
-            results.add(result);
-        }
-        return results;
+    /**
+     * Runs the commands of many items, and blocks. Those of one shard run in batches, which share log entries. A shard
+     * without a leader delays only its own items.
+     */
+    public <I, T> Map<I, ItemResult<T>> inBatches(
+            Collection<I> items,
+            Function<I, Integer> shardOf,
+            long deadlineNanos,
+            BiFunction<CallScope, I, CompletableFuture<T>> step) {
+        Map<Integer, List<I>> byShard = items.stream().collect(Collectors.groupingBy(shardOf));
+        return router.await(
+                deadlineNanos,
+                scope -> Steps.merged(
+                        byShard.values(),
+                        inShard -> Steps.mergedInOrder(
+                                Lists.partition(inShard, COMMANDS_PER_SHARD),
+                                batch -> Steps.each(batch, item -> step.apply(scope, item)))));
+    }
+
+    /**
+     * Reads or changes offsets with calls to the leaders of their partitions.
+     *
+     * @return a result or fault for each partition whose topic exists, in any order
+     */
+    public CompletableFuture<List<PositionStanding>> positions(
+            CallScope scope,
+            Collection<PartitionId> ids,
+            BiFunction<Destination, List<PartitionId>, CompletableFuture<List<PositionStanding>>> call) {
+        ClusterImage image = partitions.image();
+        List<PartitionId> existing = ids.stream()
+                .filter(id -> image.topic(id.topic()) != null)
+                .distinct()
+                .toList();
+        return router.byLeader(
+                        scope,
+                        existing,
+                        CallTarget::partition,
+                        CallPolicy.QUICK_FAILOVER,
+                        (leader, some) -> call.apply(leader, some).thenApply(PositionStanding::toResults))
+                .thenApply(PositionStanding::fromResults);
+    }
+
+    private CompletableFuture<List<CommandResult>> submitTogether(
+            CallScope scope, Route route, List<ShardCommand<?>> commands) {
+        String resource = "shard/" + route.shard();
+        return partitions.covering(route, led -> {
+            List<CommandResult> results = new ArrayList<>();
+            var applied = Steps.inOrder(
+                    led.executeTogether(commands, scope.deadlineNanos()),
+                    proposed -> proposed.thenAccept(result -> {
+                        if (result instanceof CommandResult.Refused refused) {
+                            throw refused.fault(resource).asException();
+                        }
+                        results.add(result);
+                    }));
+            return scope.resumeByDeadline(applied, resource).thenApply(done -> results);
+        });
     }
 
     private static ShardCommand<?> decode(ExecuteRequest request) {
@@ -212,82 +261,74 @@ public final class ShardCommands {
      * @return the topics that have more rows
      */
     public List<UUID> dropTopics(Route route, List<UUID> topics, long deadlineNanos) {
-        return router.call(
-                route.shard(),
-                router.policy(route, deadlineNanos).withShortAttempts(),
-                () -> dropTopicsHere(route, topics, deadlineNanos),
-                (broker, deadline) -> partitions.image().formats() < Formats.THIRD
-                        ? dropEach(route.shard(), topics, deadlineNanos)
-                        : dropTopicsAt(broker, route, topics, deadline));
+        return router.await(
+                deadlineNanos,
+                scope -> router.atLeader(
+                        scope,
+                        route,
+                        CallPolicy.QUICK_FAILOVER,
+                        leader -> leader.isLocal() || partitions.image().formats() >= Formats.THIRD
+                                ? dropTopicsAt(leader, topics)
+                                : dropEach(leader, topics)));
     }
 
-    private List<UUID> dropTopicsAt(int broker, Route route, List<UUID> topics, long deadlineNanos) {
+    private static CompletableFuture<List<UUID>> dropTopicsAt(Destination leader, List<UUID> topics) {
         DropTopicsRequest request = DropTopicsRequest.newBuilder()
-                .setShard(route.shard())
-                .setMetadataVersion(route.metadataVersion())
-                .addAllTopicIds(topics.stream().map(IdBytes::of).toList())
+                .setShard(leader.shard())
+                .setMetadataVersion(leader.route().metadataVersion())
+                .addAllTopicIds(Lists.transform(topics, IdBytes::of))
                 .build();
-        return router
-                .callBroker(broker, PeerServiceGrpc.getDropTopicsMethod(), request, deadlineNanos)
-                .getUnfinishedIdsList()
-                .stream()
-                .map(IdBytes::id)
-                .toList();
+        return leader.call(PeerServiceGrpc.getDropTopicsMethod(), request)
+                .thenApply(response -> response.getUnfinishedIdsList().stream()
+                        .map(IdBytes::id)
+                        .toList());
     }
 
     /** Sends one command for each topic, since a leader may lack the DropTopics call before formats 3. */
-    private List<UUID> dropEach(int shard, List<UUID> topics, long deadlineNanos) {
-        var results = Parallel.each(
-                topics, id -> execute(shard, new ShardCommand.DropPartitions(id), "shard/" + shard, deadlineNanos));
-        return IntStream.range(0, topics.size())
-                .filter(i -> results.get(i).get().more())
-                .mapToObj(topics::get)
-                .toList();
+    private CompletableFuture<List<UUID>> dropEach(Destination leader, List<UUID> topics) {
+        return Steps.mergedInOrder(
+                        Lists.partition(topics, COMMANDS_PER_SHARD),
+                        batch -> Steps.each(
+                                batch,
+                                id -> submitAt(leader, new ShardCommand.DropPartitions(id), "shard/" + leader.shard())))
+                .thenApply(results -> List.copyOf(
+                        Maps.filterValues(results, one -> one.get().more()).keySet()));
     }
 
-    private DropTopicsResponse handleDropTopics(DropTopicsRequest request, long deadlineNanos) {
-        List<UUID> topics = request.getTopicIdsList().stream().map(IdBytes::id).toList();
-        DropTopicsResponse.Builder response = DropTopicsResponse.newBuilder();
-        dropTopicsHere(new Route(request.getShard(), request.getMetadataVersion()), topics, deadlineNanos)
-                .forEach(id -> response.addUnfinishedIds(IdBytes.of(id)));
-        return response.build();
-    }
-
-    /** As {@link #dropTopics}, on this broker, which leads the shard. */
-    private List<UUID> dropTopicsHere(Route route, List<UUID> topics, long deadlineNanos) {
-        String resource = "shard/" + route.shard();
-        if (topics.isEmpty() || topics.size() > MAX_DROPPED_TOPICS) {
+    private CompletableFuture<DropTopicsResponse> handleDropTopics(DropTopicsRequest request, CallScope scope) {
+        int count = request.getTopicIdsCount();
+        if (count == 0 || count > MAX_DROPPED_TOPICS) {
             throw Faults.invalid(
-                    resource,
-                    "A request must delete 1 to " + MAX_DROPPED_TOPICS + " topics, but this one has " + topics.size()
-                            + ".");
+                    "shard/" + request.getShard(),
+                    "A request must delete 1 to " + MAX_DROPPED_TOPICS + " topics, but this one has " + count + ".");
         }
-        int rows = ShardCommand.DropPartitions.ROWS_AT_ONCE / topics.size();
-        List<ShardCommand<?>> drops = topics.stream()
-                .<ShardCommand<?>>map(id -> new ShardCommand.DropPartitions(id, rows))
+        int rows = ShardCommand.DropPartitions.ROWS_AT_ONCE / count;
+        List<ShardCommand<?>> drops = request.getTopicIdsList().stream()
+                .<ShardCommand<?>>map(id -> new ShardCommand.DropPartitions(IdBytes.id(id), rows))
                 .toList();
-        List<CommandResult> results = partitions.covering(route, led -> executeTogether(led, drops, deadlineNanos));
-        return IntStream.range(0, topics.size())
-                .filter(i -> ((ShardCommand.PartitionsDropped) results.get(i)).more())
-                .mapToObj(topics::get)
-                .toList();
+        return submitTogether(scope, new Route(request.getShard(), request.getMetadataVersion()), drops)
+                .thenApply(results -> {
+                    DropTopicsResponse.Builder response = DropTopicsResponse.newBuilder();
+                    IntStream.range(0, count)
+                            .filter(i -> ((ShardCommand.PartitionsDropped) results.get(i)).more())
+                            .forEach(i -> response.addUnfinishedIds(request.getTopicIds(i)));
+                    return response.build();
+                });
     }
 
     /** Returns a group as the leader of its home shard knows it; null: there is none of that name. */
     @Nullable
     FoundGroup findGroup(QualifiedName name, long deadlineNanos) {
-        FindGroupResponse response = router.run(deadlineNanos, image -> {
-            int home = partitions.home(name);
-            FindGroupRequest request = FindGroupRequest.newBuilder()
-                    .setShard(home)
-                    .setName(name.key())
-                    .build();
-            return router.call(
-                    home,
-                    router.policy(new Route(home, image), deadlineNanos).withShortAttempts(),
-                    PeerServiceGrpc.getFindGroupMethod(),
-                    request);
-        });
+        FindGroupRequest.Builder request = FindGroupRequest.newBuilder().setName(name.key());
+        FindGroupResponse response = router.await(
+                deadlineNanos,
+                scope -> router.atLeader(
+                        scope,
+                        CallTarget.home(name),
+                        CallPolicy.QUICK_FAILOVER,
+                        home -> home.call(
+                                PeerServiceGrpc.getFindGroupMethod(),
+                                request.setShard(home.shard()).build())));
         return response.getGroupId().isEmpty()
                 ? null
                 : new FoundGroup(IdBytes.id(response.getGroupId()), response.getHasMembers());
@@ -308,97 +349,12 @@ public final class ShardCommands {
 
     /** Returns the offsets and sizes of some of a topic's partitions, by number, from the leaders of their shards. */
     public Map<Integer, Bounds> bounds(Topic topic, Numbers wanted, long deadlineNanos) {
-        return boundsSince(topic, wanted, 0, deadlineNanos);
+        return bounds.read(topic, wanted, 0, deadlineNanos);
     }
 
     /** Returns for each partition the first offset with a timestamp or a later one, or else its end. Needs formats 4. */
     public Map<Integer, Long> offsetsAt(Topic topic, long timestampMillis, long deadlineNanos) {
-        return Maps.transformValues(boundsSince(topic, Numbers.ALL, timestampMillis, deadlineNanos), Bounds::logStart);
-    }
-
-    private Map<Integer, Bounds> boundsSince(Topic topic, Numbers wanted, long sinceMillis, long deadlineNanos) {
-        return router.run(deadlineNanos, image -> {
-            Topic now = Partitions.asOf(image, topic);
-            boolean areAllCreated =
-                    image.formats() >= Formats.THIRD && image.topic(topic.id()) != null && !now.isPending();
-            Map<Integer, Bounds> all = new HashMap<>();
-            wanted.within(now.partitions().size())
-                    .boxed()
-                    .collect(Collectors.groupingBy(number -> Partitions.shardOf(now, number)))
-                    .forEach((shard, numbers) -> {
-                        BoundsRequest request = BoundsRequest.newBuilder()
-                                .setShard(shard)
-                                .setTopicId(IdBytes.of(topic.id()))
-                                .setFrom(wanted.from())
-                                .setTo(wanted.to())
-                                .setSinceMillis(sinceMillis)
-                                .build();
-                        List<Integer> expected = areAllCreated ? numbers : List.of();
-                        all.putAll(router.call(
-                                shard,
-                                router.policy(new Route(shard, image), deadlineNanos)
-                                        .withShortAttempts(),
-                                () -> decode(handleBounds(request), topic, expected),
-                                (broker, deadline) -> decode(
-                                        router.callBroker(broker, PeerServiceGrpc.getBoundsMethod(), request, deadline),
-                                        topic,
-                                        expected)));
-                    });
-            return all;
-        });
-    }
-
-    /** A shard omits fenced partitions, which must not appear to be empty. */
-    private static Map<Integer, Bounds> decode(BoundsResponse response, Topic topic, List<Integer> expected) {
-        Map<Integer, Bounds> found = new HashMap<>();
-        response.getPartitionsList().forEach(one -> found.put(one.getNumber(), decode(one)));
-        if (!found.keySet().containsAll(expected)) {
-            throw Faults.unavailable(topic.resource(), "A partition is moving to another shard. Try again.");
-        }
-        return found;
-    }
-
-    private static Bounds decode(PartitionBounds wire) {
-        List<Pin> pins = wire.getPinsList().stream()
-                .map(pin -> new Pin(IdBytes.id(pin.getGroupId()), pin.getOffset()))
-                .toList();
-        return new Bounds(
-                wire.getNumber(),
-                wire.getLogStart(),
-                wire.getLogEnd(),
-                wire.getRecords(),
-                wire.getBytes(),
-                wire.getOffloadedBytes(),
-                new RetentionOutlook(wire.getOldestMillis(), wire.getExpiresMillis(), pins));
-    }
-
-    private BoundsResponse handleBounds(BoundsRequest request) {
-        UUID topic = IdBytes.requested(request.getTopicId());
-        Numbers wanted = request.getTo() == 0 ? Numbers.ALL : new Numbers(request.getFrom(), request.getTo());
-        Shard led = partitions.shard(request.getShard());
-        BoundsResponse.Builder response = BoundsResponse.newBuilder();
-        for (PartitionStatus status : led.partitions(topic, wanted::contains)) {
-            RetentionOutlook retention = led.starts().outlook(status.id());
-            PartitionBounds.Builder bounds = response.addPartitionsBuilder()
-                    .setNumber(status.id().number())
-                    .setLogStart(
-                            request.getSinceMillis() > 0
-                                    ? led.offsetAtTime(status.id(), request.getSinceMillis())
-                                            .offset()
-                                    : led.starts().first(status.id()))
-                    .setLogEnd(status.logEnd())
-                    .setRecords(status.records())
-                    .setBytes(status.bytes())
-                    .setOffloadedBytes(Math.min(status.bytes(), led.blockIndex().offloadedBytes(status.handle())))
-                    .setOldestMillis(retention.oldestMillis())
-                    .setExpiresMillis(retention.expiresMillis());
-            retention
-                    .pins()
-                    .forEach(pin -> bounds.addPinsBuilder()
-                            .setGroupId(IdBytes.of(pin.group()))
-                            .setOffset(pin.offset()));
-        }
-        return response.build();
+        return Maps.transformValues(bounds.read(topic, Numbers.ALL, timestampMillis, deadlineNanos), Bounds::logStart);
     }
 
     /** Whether a group has members that assign the partitions themselves, as in Kafka's classic protocol. */

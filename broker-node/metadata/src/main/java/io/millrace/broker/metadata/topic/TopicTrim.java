@@ -1,10 +1,11 @@
 package io.millrace.broker.metadata.topic;
 
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Bounds;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Numbers;
-import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.common.Faults;
@@ -12,11 +13,11 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,35 +31,36 @@ record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
         wanted.keySet().forEach(number -> Partitions.shardOf(topic, number));
         Map<Integer, Bounds> held = bounds();
         wanted.forEach((number, start) -> check(number, start, held.get(number)));
-        SortedMap<Integer, Long> starts = new TreeMap<>();
-        Parallel.each(
-                        List.copyOf(wanted.entrySet()),
-                        one -> Map.entry(one.getKey(), trim(one.getKey(), one.getValue())))
-                .forEach(
-                        result -> starts.put(result.get().getKey(), result.get().getValue()));
-        return starts;
+        return new TreeMap<>(ItemResult.orThrow(trim(wanted)));
     }
 
     /** Trims each partition whose new start is valid, and returns the new log starts. */
     Map<Integer, ItemResult<Long>> trimEach(Map<Integer, Long> wanted) {
         Map<Integer, Bounds> held = bounds();
-        List<Map.Entry<Integer, Long>> starts = List.copyOf(wanted.entrySet());
-        Iterator<ItemResult<Long>> results = Parallel.each(starts, one -> {
-                    int number = one.getKey();
-                    Bounds bounds = held.get(number);
-                    if (bounds == null) {
-                        var unused = Partitions.shardOf(topic, number); // throws if the topic has no such partition
-                        throw Faults.failed(
-                                ErrorCode.TOPIC_NOT_READY, topic.resource(), "The partition is being created.");
-                    }
-                    long start = one.getValue() == Topics.Trim.END ? bounds.logEnd() : one.getValue();
-                    check(number, start, bounds);
-                    return trim(number, start);
-                })
-                .iterator();
-        Map<Integer, ItemResult<Long>> byNumber = new TreeMap<>();
-        starts.forEach(one -> byNumber.put(one.getKey(), results.next()));
-        return byNumber;
+        Map<Integer, ItemResult<Long>> starts = new TreeMap<>();
+        wanted.forEach((number, start) ->
+                starts.put(number, ItemResult.attempt(() -> resolve(number, start, held.get(number)))));
+        starts.putAll(trim(ItemResult.succeeded(starts)));
+        return starts;
+    }
+
+    private long resolve(int number, long wanted, @Nullable Bounds bounds) {
+        if (bounds == null) {
+            var unused = Partitions.shardOf(topic, number); // This throws if the topic has no such partition.
+            throw Faults.failed(ErrorCode.TOPIC_NOT_READY, topic.resource(), "The partition is being created.");
+        }
+        long start = wanted == Topics.Trim.END ? bounds.logEnd() : wanted;
+        check(number, start, bounds);
+        return start;
+    }
+
+    private Map<Integer, ItemResult<Long>> trim(Map<Integer, Long> starts) {
+        Topic now = Partitions.asOf(commands.router().image(), topic);
+        return commands.inBatches(
+                starts.keySet(),
+                number -> Partitions.shardOf(now, number),
+                deadlineNanos,
+                (scope, number) -> trim(scope, number, Objects.requireNonNull(starts.get(number))));
     }
 
     private Map<Integer, Bounds> bounds() {
@@ -81,18 +83,19 @@ record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
     }
 
     /** Trims a partition in several commands. */
-    private long trim(int number, long start) {
+    private CompletableFuture<Long> trim(CallScope scope, int number, long start) {
         var trim = new ShardCommand.TrimPartition(new PartitionId(topic.id(), number), start);
-        while (true) {
-            var trimmed = commands.execute(trim.partition(), trim, topic.resource(), deadlineNanos);
-            if (trimmed.logStart() >= start) {
-                LOG.info(
-                        "Deleted the records of partition {} of topic {} before offset {}, as requested",
-                        number,
-                        topic.qualifiedName(),
-                        trimmed.logStart());
-                return trimmed.logStart();
-            }
-        }
+        return commands.submit(scope, CallTarget.partition(trim.partition()), trim, topic.resource())
+                .thenCompose(trimmed -> {
+                    if (trimmed.logStart() < start) {
+                        return trim(scope, number, start);
+                    }
+                    LOG.info(
+                            "Deleted the records of partition {} of topic {} before offset {}, as requested",
+                            number,
+                            topic.qualifiedName(),
+                            trimmed.logStart());
+                    return CompletableFuture.completedFuture(trimmed.logStart());
+                });
     }
 }

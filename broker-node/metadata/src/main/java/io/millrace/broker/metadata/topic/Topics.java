@@ -28,8 +28,8 @@ import io.millrace.broker.metadata.replica.TopicEntries.Growth;
 import io.millrace.broker.metadata.routing.Bounds;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Numbers;
-import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.RequestWorkers;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.broker.name.TopicName;
 import io.millrace.common.Faults;
@@ -435,7 +435,7 @@ public record Topics(
      * @return for each topic the new log starts, by number of the partition
      */
     public List<Map<Integer, ItemResult<Long>>> trimAll(Caller caller, List<Trim> trims, long deadlineNanos) {
-        return Parallel.each(trims, trim -> trimEach(caller, trim, deadlineNanos)).stream()
+        return RequestWorkers.each(trims, trim -> trimEach(caller, trim, deadlineNanos)).stream()
                 .map(ItemResult::get)
                 .toList();
     }

@@ -1,0 +1,110 @@
+package io.millrace.broker.metadata.routing;
+
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.common.Faults;
+import io.millrace.internal.v1.BoundsRequest;
+import io.millrace.internal.v1.BoundsResponse;
+import io.millrace.internal.v1.PartitionBounds;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.RetentionOutlook;
+import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.expiry.Pin;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+
+/** The Bounds call between brokers, which reads the offsets and sizes of partitions. Thread safe. */
+record BoundsCalls(Partitions partitions, Router router) {
+    /**
+     * Returns the bounds by partition number, and blocks.
+     *
+     * @param sinceMillis if positive, each log start is replaced by the first offset with this timestamp or a later one
+     */
+    Map<Integer, Bounds> read(Topic topic, Numbers wanted, long sinceMillis, long deadlineNanos) {
+        ClusterImage image = partitions.image();
+        Topic now = Partitions.asOf(image, topic);
+        List<Integer> numbers = wanted.within(now.partitions().size()).boxed().toList();
+        return new TreeMap<>(ItemResult.orThrow(router.await(
+                deadlineNanos,
+                scope -> router.byLeader(
+                        scope,
+                        numbers,
+                        number -> CallTarget.partition(now, number),
+                        CallPolicy.QUICK_FAILOVER,
+                        (leader, some) -> call(leader, now, some, sinceMillis)))));
+    }
+
+    private CompletableFuture<Map<Integer, ItemResult<Bounds>>> call(
+            Destination leader, Topic topic, List<Integer> numbers, long sinceMillis) {
+        ClusterImage image = partitions.image();
+        Topic now = image.topic(topic.id());
+        boolean areAllCreated = image.formats() >= Formats.THIRD && now != null && !now.isPending();
+        BoundsRequest request = BoundsRequest.newBuilder()
+                .setShard(leader.shard())
+                .setTopicId(IdBytes.of(topic.id()))
+                .setFrom(Collections.min(numbers))
+                .setTo(Collections.max(numbers) + 1)
+                .setSinceMillis(sinceMillis)
+                .build();
+        return leader.call(PeerServiceGrpc.getBoundsMethod(), request).thenApply(response -> {
+            Map<Integer, ItemResult<Bounds>> found = new HashMap<>();
+            response.getPartitionsList().forEach(one -> found.put(one.getNumber(), ItemResult.of(decode(one))));
+            // A shard omits fenced partitions, which must not appear to be empty.
+            if (areAllCreated && !found.keySet().containsAll(numbers)) {
+                throw Faults.unavailable(topic.resource(), "A partition is moving to another shard. Try again.");
+            }
+            return found;
+        });
+    }
+
+    private static Bounds decode(PartitionBounds wire) {
+        List<Pin> pins = wire.getPinsList().stream()
+                .map(pin -> new Pin(IdBytes.id(pin.getGroupId()), pin.getOffset()))
+                .toList();
+        return new Bounds(
+                wire.getNumber(),
+                wire.getLogStart(),
+                wire.getLogEnd(),
+                wire.getRecords(),
+                wire.getBytes(),
+                wire.getOffloadedBytes(),
+                new RetentionOutlook(wire.getOldestMillis(), wire.getExpiresMillis(), pins));
+    }
+
+    BoundsResponse handle(BoundsRequest request) {
+        UUID topic = IdBytes.requested(request.getTopicId());
+        Numbers wanted = request.getTo() == 0 ? Numbers.ALL : new Numbers(request.getFrom(), request.getTo());
+        Shard led = partitions.shard(request.getShard());
+        BoundsResponse.Builder response = BoundsResponse.newBuilder();
+        for (PartitionStatus status : led.partitions(topic, wanted::contains)) {
+            RetentionOutlook retention = led.starts().outlook(status.id());
+            PartitionBounds.Builder bounds = response.addPartitionsBuilder()
+                    .setNumber(status.id().number())
+                    .setLogStart(
+                            request.getSinceMillis() > 0
+                                    ? led.offsetAtTime(status.id(), request.getSinceMillis())
+                                            .offset()
+                                    : led.starts().first(status.id()))
+                    .setLogEnd(status.logEnd())
+                    .setRecords(status.records())
+                    .setBytes(status.bytes())
+                    .setOffloadedBytes(Math.min(status.bytes(), led.blockIndex().offloadedBytes(status.handle())))
+                    .setOldestMillis(retention.oldestMillis())
+                    .setExpiresMillis(retention.expiresMillis());
+            retention
+                    .pins()
+                    .forEach(pin -> bounds.addPinsBuilder()
+                            .setGroupId(IdBytes.of(pin.group()))
+                            .setOffset(pin.offset()));
+        }
+        return response.build();
+    }
+}
