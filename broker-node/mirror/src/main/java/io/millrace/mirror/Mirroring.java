@@ -1,17 +1,15 @@
 package io.millrace.mirror;
 
-import static io.millrace.broker.metadata.image.ShardEntry.METADATA_SHARD;
-
 import io.millrace.broker.leader.Retry;
-import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.mirror.MirrorChanges;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
-import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
 import io.millrace.common.Faults;
@@ -90,8 +88,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
 
     public LinkDescription describe(DescribeLinkRequest request) {
         var unused = services.link(request.getName());
-        return router().call(
-                        METADATA_SHARD, policy(DESCRIBE_TIMEOUT), PeerServiceGrpc.getDescribeLinkMethod(), request);
+        return atController(DESCRIBE_TIMEOUT, leader -> leader.call(PeerServiceGrpc.getDescribeLinkMethod(), request));
     }
 
     /** Changes the fields that the request sets. */
@@ -133,8 +130,7 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
     /** Makes one attempt to promote topics. */
     public PromoteTopicsResponse promote(PromoteTopicsRequest request) {
         var unused = services.link(request.getLink());
-        return router().call(
-                        METADATA_SHARD, policy(PROMOTE_TIMEOUT), PeerServiceGrpc.getPromoteTopicsMethod(), request);
+        return atController(PROMOTE_TIMEOUT, leader -> leader.call(PeerServiceGrpc.getPromoteTopicsMethod(), request));
     }
 
     /** Makes topics writable without contacting the source. */
@@ -150,11 +146,9 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
         FailoverWarningsRequest request =
                 FailoverWarningsRequest.newBuilder().setLink(link).build();
         try {
-            return router().call(
-                            METADATA_SHARD,
-                            policy(DESCRIBE_TIMEOUT),
-                            PeerServiceGrpc.getFailoverWarningsMethod(),
-                            request)
+            return atController(
+                            DESCRIBE_TIMEOUT,
+                            leader -> leader.call(PeerServiceGrpc.getFailoverWarningsMethod(), request))
                     .getWarningsList();
         } catch (FaultException e) {
             return List.of(LinkReport.unlistedWarning(e.fault().message()));
@@ -166,14 +160,12 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
         PartitionId id = Partitions.idOf(services.topic(request.getLink(), request.getTopic()), request.getPartition());
         Router router = services.commands().router();
         long deadline = services.nanos().getAsLong() + VERIFY_TIMEOUT.toNanos();
-        return router.run(deadline, image -> {
-            Route route = new Route(Partitions.shardOf(image, id), image);
-            return router().call(
-                            route.shard(),
-                            router.policy(route, deadline),
-                            PeerServiceGrpc.getVerifyMirrorMethod(),
-                            request);
-        });
+        return router.call(
+                CallTarget.partition(id),
+                CallPolicy.FAILOVER,
+                PeerServiceGrpc.getVerifyMirrorMethod(),
+                request,
+                deadline);
     }
 
     private static VerifyMirrorResponse verifyHere(LinkServices services, VerifyMirrorRequest request) {
@@ -197,12 +189,11 @@ public record Mirroring(LinkServices services, SourceProbe probe) {
         }
     }
 
-    private Router router() {
-        return services.commands().router();
-    }
-
-    private RetryPolicy policy(Duration timeout) {
-        return router().failover(services.nanos().getAsLong() + timeout.toNanos());
+    private <T> T atController(Duration timeout, Router.Call<T> call) {
+        Router router = services.commands().router();
+        return router.await(
+                router.deadline(timeout),
+                scope -> router.atLeader(scope, CallTarget.METADATA, CallPolicy.FAILOVER, call));
     }
 
     private static void throwIf(@Nullable Fault fault) {

@@ -205,10 +205,10 @@ final class RecallTest {
             backUp(broker);
             ClusterImage image = broker.broker.core().metadata().image();
             var counts = CountOffloadedResponse.newBuilder();
-            Router router = Router.standalone(() -> ClusterImage.EMPTY, System::nanoTime);
+            Router router = Router.standalone(() -> image, System::nanoTime);
             router.handlers()
                     .register(PeerServiceGrpc.getCountOffloadedMethod(), (request, deadline) -> counts.build());
-            ClusterOffloads offloads = new ClusterOffloads(() -> image, router, any -> true, System::nanoTime);
+            ClusterOffloads offloads = new ClusterOffloads(router);
 
             for (int shard : image.servingShards()) {
                 assertThat(offloads.needForStore(offloads.status())).contains("could not be checked");

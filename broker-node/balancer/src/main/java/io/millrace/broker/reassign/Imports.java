@@ -6,8 +6,9 @@ import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.host.RatePace;
-import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.produce.Appends;
@@ -60,10 +61,11 @@ public final class Imports {
     /** Makes one attempt. */
     ImportResponse send(ImportRequest request, long deadlineNanos) {
         return router.call(
-                request.getShard(),
-                RetryPolicy.of(fault -> false, deadlineNanos),
+                CallTarget.shard(request.getShard()),
+                CallPolicy.ONCE,
                 PeerServiceGrpc.getImportReassignedMethod(),
-                request);
+                request,
+                deadlineNanos);
     }
 
     private ImportResponse accept(ImportRequest request, long deadlineNanos) {

@@ -1,13 +1,13 @@
 package io.millrace.kafka.link;
 
-import static io.millrace.broker.metadata.image.ShardEntry.METADATA_SHARD;
-
 import com.google.common.collect.Maps;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.TopicName;
@@ -49,10 +49,11 @@ public final class ExpectedTopics {
         long deadline = core.topics().nanos().getAsLong() + TIMEOUT.toNanos();
         try {
             return router.call(
-                            METADATA_SHARD,
-                            router.failover(deadline),
+                            CallTarget.METADATA,
+                            CallPolicy.FAILOVER,
                             PeerServiceGrpc.getExpectedTopicsMethod(),
-                            request)
+                            request,
+                            deadline)
                     .getTopicsList();
         } catch (FaultException e) {
             return e.fault().code() == ErrorCode.UNSUPPORTED_VERSION ? List.of() : names;

@@ -21,7 +21,11 @@ public record CallScope(Executor executor, CallClock clock, long deadlineNanos) 
 
     /** Returns a scope with the same executor whose deadline is this far from now. */
     public CallScope withTimeout(Duration timeout) {
-        return new CallScope(executor, clock, clock.getAsLong() + timeout.toNanos());
+        return withDeadline(clock.getAsLong() + timeout.toNanos());
+    }
+
+    public CallScope withDeadline(long nanos) {
+        return new CallScope(executor, clock, nanos);
     }
 
     /** Runs local work on the executor. */

@@ -10,8 +10,8 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.routing.ItemResult;
-import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.RequestWorkers;
 import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
@@ -80,7 +80,7 @@ final class GroupCopy {
         copiedSettings.keySet().retainAll(all);
         Set<String> sourceNames = LinkPlan.sourceNames(topics);
         List<String> names = List.copyOf(all);
-        List<ItemResult<String>> results = Parallel.each(names, name -> {
+        List<ItemResult<String>> results = RequestWorkers.each(names, name -> {
             if (sides.source().containsKey(name)) {
                 copyOffsets(plan, topics, sides, name, isAtSource);
             }

@@ -1,13 +1,12 @@
 package io.millrace.mirror.control;
 
-import com.google.common.collect.ArrayListMultimap;
-import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Lists;
-import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
+import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.ItemResult;
-import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.internal.v1.MirrorPartitionState;
@@ -19,7 +18,6 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.mirror.MirrorProgress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,15 +25,18 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the state of mirrored partitions from their leaders, on any broker. Thread safe; blocks. */
 public final class PartitionStates {
-    /** For each call. A shard without a leader must not delay the topics of the others for long. */
+    /** A shard without a leader must not delay the topics of the others for long. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    private static final int PARTITIONS_PER_CALL = 500;
+    private static final Duration TIMEOUT_PER_PARTITION = Duration.ofNanos(200_000);
 
     private final Router router;
     private final Partitions replicas;
@@ -53,47 +54,44 @@ public final class PartitionStates {
     public Map<UUID, SortedMap<Integer, MirrorPartitionState>> of(List<Topic> topics) {
         Map<UUID, SortedMap<Integer, MirrorPartitionState>> states = new HashMap<>();
         topics.forEach(topic -> states.put(topic.id(), new TreeMap<>()));
-        var byShard = byShard(router.image(), topics);
-        long deadline = router.clock().getAsLong() + TIMEOUT.toNanos();
-        Parallel.each(List.copyOf(byShard.keySet()), shard -> read(shard, byShard.get(shard), deadline)).stream()
-                .filter(result -> result.fault() == null)
-                .flatMap(result -> result.get().stream())
-                .forEach(state -> Objects.requireNonNull(states.get(IdBytes.id(state.getTopicId())))
-                        .put(state.getPartition(), state));
+        List<PartitionId> ids = idsOf(topics);
+        long deadline = router.deadline(TIMEOUT.plus(TIMEOUT_PER_PARTITION.multipliedBy(ids.size())));
+        var results = router.await(
+                deadline,
+                scope ->
+                        router.byLeader(scope, ids, CallTarget::partition, CallPolicy.FAILOVER, PartitionStates::read));
+        ItemResult.succeeded(results)
+                .forEach((id, state) ->
+                        Objects.requireNonNull(states.get(id.topic())).put(id.number(), state));
         return states;
     }
 
-    static ListMultimap<Integer, MirrorStatesRequest.Partition> byShard(ClusterImage image, List<Topic> topics) {
-        ListMultimap<Integer, MirrorStatesRequest.Partition> byShard = ArrayListMultimap.create();
-        for (Topic topic : topics) {
-            Topic now = Partitions.asOf(image, topic);
-            for (int number = 0; number < topic.partitions().size(); number++) {
-                byShard.put(
-                        Partitions.shardOf(now, number),
-                        MirrorStatesRequest.Partition.newBuilder()
-                                .setTopicId(IdBytes.of(topic.id()))
-                                .setNumber(number)
-                                .build());
-            }
-        }
-        return byShard;
+    private static List<PartitionId> idsOf(List<Topic> topics) {
+        return topics.stream()
+                .flatMap(topic -> IntStream.range(0, topic.partitions().size())
+                        .mapToObj(number -> new PartitionId(topic.id(), number)))
+                .distinct()
+                .toList();
     }
 
-    private List<MirrorPartitionState> read(
-            int shard, List<MirrorStatesRequest.Partition> partitions, long firstDeadlineNanos) {
-        long deadlineNanos = firstDeadlineNanos;
-        List<MirrorPartitionState> states = new ArrayList<>();
-        for (List<MirrorStatesRequest.Partition> some : Lists.partition(partitions, PARTITIONS_PER_CALL)) {
-            MirrorStatesRequest request = MirrorStatesRequest.newBuilder()
-                    .setShard(shard)
-                    .addAllPartitions(some)
-                    .build();
-            states.addAll(
-                    router.call(shard, router.failover(deadlineNanos), PeerServiceGrpc.getMirrorStatesMethod(), request)
-                            .getPartitionsList());
-            deadlineNanos = router.clock().getAsLong() + TIMEOUT.toNanos();
-        }
-        return states;
+    static MirrorStatesRequest.Partition encode(PartitionId id) {
+        return MirrorStatesRequest.Partition.newBuilder()
+                .setTopicId(IdBytes.of(id.topic()))
+                .setNumber(id.number())
+                .build();
+    }
+
+    private static CompletableFuture<Map<PartitionId, ItemResult<MirrorPartitionState>>> read(
+            Destination leader, List<PartitionId> ids) {
+        MirrorStatesRequest request = MirrorStatesRequest.newBuilder()
+                .setShard(leader.shard())
+                .addAllPartitions(Lists.transform(ids, PartitionStates::encode))
+                .build();
+        return leader.call(PeerServiceGrpc.getMirrorStatesMethod(), request)
+                .thenApply(response -> response.getPartitionsList().stream()
+                        .collect(Collectors.toMap(
+                                state -> new PartitionId(IdBytes.id(state.getTopicId()), state.getPartition()),
+                                ItemResult::of)));
     }
 
     private MirrorStatesResponse handle(MirrorStatesRequest request) {

@@ -1,9 +1,7 @@
 package io.millrace.mirror.control;
 
-import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.link.LinkEntry;
-import io.millrace.broker.metadata.routing.ItemResult;
-import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -13,23 +11,18 @@ import io.millrace.internal.v1.ProbeSourceResponse;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceFiles;
 import java.time.Duration;
-import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.function.IntPredicate;
 
 /** Has every reachable broker connect to a source, since any of them may have to copy from it. Thread safe; blocks. */
 public final class SourceProbe {
     private static final Duration TIMEOUT = Duration.ofSeconds(25);
 
     private final LinkServices services;
-    private final IntPredicate isReachable;
 
-    /** @param isReachable whether a broker responds to its heartbeats */
-    public SourceProbe(LinkServices services, IntPredicate isReachable) {
+    public SourceProbe(LinkServices services) {
         this.services = services;
-        this.isReachable = isReachable;
         services.commands()
                 .router()
                 .handlers()
@@ -47,20 +40,21 @@ public final class SourceProbe {
     /** Returns the id of the cluster that all brokers find. Faults: INVALID_REQUEST, INVALID_CONFIG, SOURCE_UNAVAILABLE. */
     public String clusterId(LinkEntry link) {
         SourceFiles.checkName(link.source());
-        List<Integer> brokers = services.image().brokers().values().stream()
-                .filter(broker -> broker.state() != BrokerEntry.State.REMOVED && isReachable.test(broker.id()))
-                .map(BrokerEntry::id)
-                .toList();
-        List<ItemResult<String>> results = Parallel.each(brokers, broker -> probe(broker, link));
+        ProbeSourceRequest request = ProbeSourceRequest.newBuilder()
+                .setLink(link.name())
+                .setSource(link.source())
+                .build();
+        Router router = services.commands().router();
         SortedMap<Integer, String> ids = new TreeMap<>();
-        for (int i = 0; i < brokers.size(); i++) {
-            Fault fault = results.get(i).fault();
-            if (fault != null) {
-                throw Faults.failed(
-                        fault.code(), fault.resource(), "Broker " + brokers.get(i) + ": " + fault.message());
-            }
-            ids.put(brokers.get(i), results.get(i).get());
-        }
+        router.callBrokers(router.reachableMembers(), PeerServiceGrpc.getProbeSourceMethod(), request, TIMEOUT)
+                .forEach((broker, result) -> {
+                    Fault fault = result.fault();
+                    if (fault != null) {
+                        throw Faults.failed(
+                                fault.code(), fault.resource(), "Broker " + broker + ": " + fault.message());
+                    }
+                    ids.put(broker, result.get().getClusterId());
+                });
         String resource = SourceFiles.resource(link.source());
         if (Set.copyOf(ids.values()).size() != 1) {
             throw Faults.failed(
@@ -77,20 +71,5 @@ public final class SourceProbe {
                             + " is this cluster. Set bootstrap.servers in its file to the other cluster.");
         }
         return ids.values().iterator().next();
-    }
-
-    private String probe(int broker, LinkEntry link) {
-        ProbeSourceRequest request = ProbeSourceRequest.newBuilder()
-                .setLink(link.name())
-                .setSource(link.source())
-                .build();
-        return services.commands()
-                .router()
-                .callBroker(
-                        broker,
-                        PeerServiceGrpc.getProbeSourceMethod(),
-                        request,
-                        services.nanos().getAsLong() + TIMEOUT.toNanos())
-                .getClusterId();
     }
 }

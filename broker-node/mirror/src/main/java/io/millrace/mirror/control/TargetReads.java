@@ -1,18 +1,22 @@
 package io.millrace.mirror.control;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import io.millrace.broker.group.ShareGroups;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.leader.PeerHandlers;
-import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.mirror.MirrorCodec;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.ItemResult;
-import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
@@ -40,6 +44,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /** Reads the {@link TargetGroups} of a link from the leaders of the shards, on any broker. Thread safe; blocks. */
 public final class TargetReads {
@@ -55,8 +60,6 @@ public final class TargetReads {
     private final Partitions replicas;
     private final TopicConfigs configs;
 
-    private record OfShard(List<MirrorGroup> groups, List<MirrorPartitionOffsets> partitions) {}
-
     public TargetReads(Router router, Partitions replicas, TopicConfigs configs) {
         this.router = router;
         this.replicas = replicas;
@@ -69,17 +72,20 @@ public final class TargetReads {
     /** @param isThorough whether the effect of size limits is determined even where it is unlikely to matter */
     TargetGroups of(LinkEntry link, List<Topic> topics, boolean isThorough) {
         ClusterImage image = router.image();
-        var byShard = PartitionStates.byShard(image, topics);
+        var byShard = byShard(image, topics);
+        var results = router.await(
+                router.deadline(TIMEOUT),
+                scope -> Steps.each(
+                        image.servingShards(),
+                        shard -> new ShardRead(scope, shard).read(link, byShard.get(shard), isThorough)));
         List<MirrorGroup> groups = new ArrayList<>();
         List<MirrorPartitionOffsets> partitions = new ArrayList<>();
         Coverage coverage = Coverage.COMPLETE;
-        for (ItemResult<OfShard> result : Parallel.each(
-                List.copyOf(image.servingShards()),
-                shard -> new OfShard(groups(shard, link), offsets(shard, byShard.get(shard), isThorough)))) {
+        for (ItemResult<ShardRead> result : results.values()) {
             Fault fault = result.fault();
             if (fault == null) {
-                groups.addAll(result.get().groups());
-                partitions.addAll(result.get().partitions());
+                groups.addAll(result.get().groups);
+                partitions.addAll(result.get().partitions);
             } else if (fault.code() == ErrorCode.UNSUPPORTED_VERSION) {
                 return TargetGroups.of(List.of(), List.of(), Coverage.UNSUPPORTED);
             } else {
@@ -89,40 +95,67 @@ public final class TargetReads {
         return TargetGroups.of(groups, partitions, partitions.size() < byShard.size() ? Coverage.PARTIAL : coverage);
     }
 
-    private List<MirrorGroup> groups(int shard, LinkEntry link) {
-        MirrorGroupsRequest.Builder request =
-                MirrorGroupsRequest.newBuilder().setShard(shard).setLink(MirrorCodec.row(link));
-        List<MirrorGroup> groups = new ArrayList<>();
-        while (true) {
-            MirrorGroupsResponse page =
-                    router.call(shard, policy(), PeerServiceGrpc.getMirrorGroupsMethod(), request.build());
-            groups.addAll(page.getGroupsList());
-            if (!page.getHasMore()) {
-                return groups;
+    private static ListMultimap<Integer, PartitionId> byShard(ClusterImage image, List<Topic> topics) {
+        ListMultimap<Integer, PartitionId> byShard = ArrayListMultimap.create();
+        for (Topic topic : topics) {
+            Topic now = Partitions.asOf(image, topic);
+            for (int number = 0; number < topic.partitions().size(); number++) {
+                byShard.put(Partitions.shardOf(now, number), new PartitionId(topic.id(), number));
             }
-            request.setAfter(groups.get(groups.size() - 1).getName());
         }
+        return byShard;
     }
 
-    private List<MirrorPartitionOffsets> offsets(
-            int shard, List<MirrorStatesRequest.Partition> wanted, boolean isThorough) {
-        List<MirrorPartitionOffsets> partitions = new ArrayList<>();
-        for (int next = 0; next < wanted.size(); ) {
+    /** Collects the pages of one shard. Each page has its own timeout. */
+    private final class ShardRead {
+        final List<MirrorGroup> groups = new ArrayList<>();
+        final List<MirrorPartitionOffsets> partitions = new ArrayList<>();
+        private final CallScope scope;
+        private final int shard;
+
+        ShardRead(CallScope scope, int shard) {
+            this.scope = scope;
+            this.shard = shard;
+        }
+
+        CompletableFuture<ShardRead> read(LinkEntry link, List<PartitionId> wanted, boolean isThorough) {
+            return readGroups(MirrorGroupsRequest.newBuilder().setShard(shard).setLink(MirrorCodec.row(link)))
+                    .thenCompose(done -> readOffsets(wanted, isThorough));
+        }
+
+        private CompletableFuture<ShardRead> readGroups(MirrorGroupsRequest.Builder request) {
+            return page(leader -> leader.call(PeerServiceGrpc.getMirrorGroupsMethod(), request.build()))
+                    .thenCompose(page -> {
+                        groups.addAll(page.getGroupsList());
+                        return page.getHasMore()
+                                ? readGroups(request.setAfter(
+                                        groups.get(groups.size() - 1).getName()))
+                                : CompletableFuture.completedFuture(this);
+                    });
+        }
+
+        private CompletableFuture<ShardRead> readOffsets(List<PartitionId> wanted, boolean isThorough) {
+            if (wanted.isEmpty()) {
+                return CompletableFuture.completedFuture(this);
+            }
             MirrorOffsetsRequest request = MirrorOffsetsRequest.newBuilder()
                     .setShard(shard)
-                    .addAllPartitions(wanted.subList(next, Math.min(wanted.size(), next + PARTITIONS_PER_CALL)))
+                    .addAllPartitions(wanted.stream()
+                            .limit(PARTITIONS_PER_CALL)
+                            .map(PartitionStates::encode)
+                            .toList())
                     .setIsThorough(isThorough)
                     .build();
-            MirrorOffsetsResponse page =
-                    router.call(shard, policy(), PeerServiceGrpc.getMirrorOffsetsMethod(), request);
-            partitions.addAll(page.getPartitionsList());
-            next += page.getCovered();
+            return page(leader -> leader.call(PeerServiceGrpc.getMirrorOffsetsMethod(), request))
+                    .thenCompose(page -> {
+                        partitions.addAll(page.getPartitionsList());
+                        return readOffsets(wanted.subList(page.getCovered(), wanted.size()), isThorough);
+                    });
         }
-        return partitions;
-    }
 
-    private RetryPolicy policy() {
-        return router.failover(router.clock().getAsLong() + TIMEOUT.toNanos());
+        private <T> CompletableFuture<T> page(Router.Call<T> call) {
+            return router.atLeader(scope.withTimeout(TIMEOUT), CallTarget.shard(shard), CallPolicy.FAILOVER, call);
+        }
     }
 
     private MirrorGroupsResponse handleGroups(MirrorGroupsRequest request) {

@@ -45,7 +45,7 @@ public record MirrorParts(Mirroring mirroring, Runnable whenRegistered) {
         LinkController controller = parts.add(
                 "link controller",
                 new LinkController(services, role.metadataLeadership(), host.scheduler(), host.metrics()));
-        return new MirrorParts(new Mirroring(services, new SourceProbe(services, role::isReachable)), () -> {
+        return new MirrorParts(new Mirroring(services, new SourceProbe(services)), () -> {
             controller.start(tasks);
             fetchers.start();
         });

@@ -85,7 +85,7 @@ final class OffloadParts {
     }
 
     private static DiskExcess reportDisk(Host host, ClusterRole role, Core core) {
-        DiskExcess disks = new DiskExcess(role.router(), role::isReachable, host.nanos());
+        DiskExcess disks = new DiskExcess(role.router());
         disks.register(
                 host.directory().root().toFile()::getTotalSpace,
                 core.appends().space()::usable,

@@ -36,8 +36,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
     /** @param store null: the broker has none */
     public static TieringParts start(Host host, ClusterRole role, CoreParts built, @Nullable StoreAccess store) {
         BackupConfig config = host.config().backup();
-        ClusterOffloads offloads =
-                new ClusterOffloads(host.view()::image, role.router(), role::isReachable, host.nanos());
+        ClusterOffloads offloads = new ClusterOffloads(role.router());
         if (store == null) {
             OffloadParts.startWithoutStore(host, role, built, offloads);
             // The broker may have had a URL, and other brokers may have one.
@@ -59,7 +58,6 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
         BackupServices services = new BackupServices(
                 repositories,
                 role.router(),
-                role::isReachable,
                 config.interval(),
                 config.retention(),
                 config.verifyInterval(),

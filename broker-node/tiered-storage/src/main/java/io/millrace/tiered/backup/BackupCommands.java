@@ -1,10 +1,10 @@
 package io.millrace.tiered.backup;
 
-import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
-import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -76,7 +76,11 @@ public record BackupCommands(BackupServices services) {
 
     private ManageBackupResponse call(ManageBackupRequest request) {
         Router router = services.router();
-        RetryPolicy policy = router.failover(services.now() + CALL_TIMEOUT.toNanos());
-        return router.call(ShardEntry.METADATA_SHARD, policy, PeerServiceGrpc.getManageBackupMethod(), request);
+        return router.call(
+                CallTarget.METADATA,
+                CallPolicy.FAILOVER,
+                PeerServiceGrpc.getManageBackupMethod(),
+                request,
+                router.deadline(CALL_TIMEOUT));
     }
 }

@@ -4,20 +4,17 @@ import io.millrace.broker.metadata.routing.Router;
 import io.millrace.tiered.repository.Repositories;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
  * What the coordination of backups uses.
  *
- * @param isReachable whether a broker responds to its heartbeats
  * @param lateWrites how long after its request an object can still appear in the store
  */
 public record BackupServices(
         Repositories repositories,
         Router router,
-        IntPredicate isReachable,
         Duration interval,
         Duration retention,
         Duration verifyInterval,

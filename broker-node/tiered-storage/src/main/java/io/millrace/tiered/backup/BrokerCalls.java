@@ -1,10 +1,10 @@
 package io.millrace.tiered.backup;
 
-import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.replica.MetadataTerm;
+import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.ItemResult;
-import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.AwaitBackupRequest;
@@ -13,47 +13,40 @@ import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.QueryBackupRequest;
 import io.millrace.internal.v1.QueryBackupResponse;
 import io.millrace.internal.v1.StartBackupRequest;
+import io.millrace.internal.v1.StartBackupResponse;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.tiered.repository.Repositories;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /** The coordinator's calls to the brokers, including its own. Thread safe; calls block. */
 record BrokerCalls(BackupServices services, MetadataTerm term) {
-    private static final long SHORT_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final long LONG_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
 
     /** The leader of a shard, and its report. */
     record Leader(int broker, QueryBackupResponse.Shard shard) {}
 
-    /** Makes a call to each broker, concurrently. */
-    static <T> Map<Integer, ItemResult<T>> each(Collection<Integer> brokers, Function<Integer, T> call) {
-        List<Integer> ids = List.copyOf(brokers);
-        List<ItemResult<T>> results = Parallel.each(ids, call);
-        Map<Integer, ItemResult<T>> byBroker = new TreeMap<>();
-        for (int i = 0; i < ids.size(); i++) {
-            byBroker.put(ids.get(i), results.get(i));
-        }
-        return byBroker;
+    private <T> Map<Integer, ItemResult<T>> atEach(Collection<Integer> brokers, Router.Call<T> call) {
+        Router router = services.router();
+        return router.await(router.deadline(SHORT_TIMEOUT), scope -> router.atEveryBroker(scope, brokers, call));
     }
 
-    private List<Integer> reachable() {
-        return term.image().brokers().values().stream()
-                .filter(broker -> broker.state() != BrokerEntry.State.REMOVED)
-                .map(BrokerEntry::id)
-                .filter(services.isReachable()::test)
-                .toList();
+    private Map<Integer, ItemResult<QueryBackupResponse>> query(QueryBackupRequest request, Duration timeout) {
+        Router router = services.router();
+        return router.callBrokers(router.reachableMembers(), PeerServiceGrpc.getQueryBackupMethod(), request, timeout);
     }
 
-    private QueryBackupResponse query(int broker, QueryBackupRequest request, long timeoutNanos) {
-        return services.router()
-                .callBroker(broker, PeerServiceGrpc.getQueryBackupMethod(), request, services.now() + timeoutNanos);
+    private static CompletableFuture<QueryBackupResponse> queryClocks(Destination broker) {
+        return broker.call(PeerServiceGrpc.getQueryBackupMethod(), QueryBackupRequest.getDefaultInstance());
     }
 
     /** Returns the leaders that respond, by shard. */
@@ -61,7 +54,7 @@ record BrokerCalls(BackupServices services, MetadataTerm term) {
         QueryBackupRequest request =
                 QueryBackupRequest.newBuilder().setWithShards(true).build();
         Map<Integer, Leader> leaders = new TreeMap<>();
-        each(reachable(), broker -> query(broker, request, SHORT_NANOS)).forEach((broker, result) -> {
+        query(request, SHORT_TIMEOUT).forEach((broker, result) -> {
             if (result.fault() == null) {
                 for (QueryBackupResponse.Shard shard : result.get().getShardsList()) {
                     leaders.merge(
@@ -81,7 +74,7 @@ record BrokerCalls(BackupServices services, MetadataTerm term) {
         QueryBackupRequest request = QueryBackupRequest.newBuilder()
                 .setProbedRepository(IdBytes.of(repository))
                 .build();
-        each(reachable(), broker -> query(broker, request, LONG_NANOS)).forEach((broker, result) -> {
+        query(request, LONG_TIMEOUT).forEach((broker, result) -> {
             Fault fault = result.fault();
             if (fault != null) {
                 throw Faults.unavailable(
@@ -96,19 +89,14 @@ record BrokerCalls(BackupServices services, MetadataTerm term) {
      * clock, unless the median of all brokers differs from it by more than a call can take.
      */
     long dateOffsetMillis() {
-        List<Long> offsets = each(
-                        reachable(),
-                        broker -> offsetMillis(query(broker, QueryBackupRequest.getDefaultInstance(), SHORT_NANOS)
-                                .getWallMillis()))
-                .values()
-                .stream()
-                .filter(result -> result.fault() == null)
-                .map(ItemResult::get)
-                .sorted()
-                .toList();
+        var results = atEach(
+                services.router().reachableMembers(),
+                broker -> queryClocks(broker).thenApply(response -> offsetMillis(response.getWallMillis())));
+        List<Long> offsets =
+                ItemResult.succeeded(results).values().stream().sorted().toList();
         long own = offsetMillis(services.wallMillis());
         long median = offsets.isEmpty() ? own : offsets.get(offsets.size() / 2);
-        return Math.abs(median - own) > TimeUnit.NANOSECONDS.toMillis(SHORT_NANOS) ? median : own;
+        return Math.abs(median - own) > SHORT_TIMEOUT.toMillis() ? median : own;
     }
 
     private long offsetMillis(long wallMillis) {
@@ -119,7 +107,7 @@ record BrokerCalls(BackupServices services, MetadataTerm term) {
     Map<PartitionId, Long> logStarts() {
         QueryBackupRequest request =
                 QueryBackupRequest.newBuilder().setWithLogStarts(true).build();
-        return each(reachable(), broker -> query(broker, request, LONG_NANOS)).values().stream()
+        return query(request, LONG_TIMEOUT).values().stream()
                 .filter(result -> result.fault() == null)
                 .flatMap(result -> result.get().getLogStartsList().stream())
                 .collect(Collectors.toMap(
@@ -128,16 +116,18 @@ record BrokerCalls(BackupServices services, MetadataTerm term) {
                         Math::max));
     }
 
-    ClockReading clock(int broker) {
-        long sent = services.now();
-        long clock = query(broker, QueryBackupRequest.getDefaultInstance(), SHORT_NANOS)
-                .getClockNanos();
-        return new ClockReading(sent, services.now(), clock);
+    Map<Integer, ItemResult<ClockReading>> clocks(Collection<Integer> brokers) {
+        return atEach(brokers, broker -> {
+            long sent = services.now();
+            return queryClocks(broker)
+                    .thenApply(response -> new ClockReading(sent, services.now(), response.getClockNanos()));
+        });
     }
 
-    void start(int broker, StartBackupRequest request) {
-        var unused = services.router()
-                .callBroker(broker, PeerServiceGrpc.getStartBackupMethod(), request, services.now() + SHORT_NANOS);
+    /** @param requests returns the request for a broker, or throws why that broker cannot start */
+    Map<Integer, ItemResult<StartBackupResponse>> start(
+            Collection<Integer> brokers, IntFunction<StartBackupRequest> requests) {
+        return atEach(brokers, to -> to.call(PeerServiceGrpc.getStartBackupMethod(), requests.apply(to.broker())));
     }
 
     /** Waits for the uploads of a broker. */
@@ -147,7 +137,11 @@ record BrokerCalls(BackupServices services, MetadataTerm term) {
         do {
             term.check();
             AwaitBackupResponse response = services.router()
-                    .callBroker(broker, PeerServiceGrpc.getAwaitBackupMethod(), request, services.now() + LONG_NANOS);
+                    .callBroker(
+                            broker,
+                            PeerServiceGrpc.getAwaitBackupMethod(),
+                            request,
+                            services.now() + LONG_TIMEOUT.toNanos());
             if (response.getDone()) {
                 return response.getShardsList();
             }

@@ -51,23 +51,20 @@ record ConsistentSnapshot(
                 .add(shard));
 
         Long dateOffset = term.image().formats() >= Formats.FOURTH ? calls.dateOffsetMillis() : null;
-        Map<Integer, ItemResult<ClockReading>> clocks = BrokerCalls.each(led.keySet(), calls::clock);
+        Map<Integer, ItemResult<ClockReading>> clocks = calls.clocks(led.keySet());
         long instant = services.now() + lead.toNanos();
         long shardMillis = term.nowMillis() + lead.toMillis();
         long dateMillis = dateOffset == null ? shardMillis : dateOffset + TimeUnit.NANOSECONDS.toMillis(instant);
         Supplier<ClusterImage> scheduled =
                 term.scheduleSnapshot(request.getNumber(), () -> services.now() - instant >= 0);
         boolean isMetadataOnTime = services.now() - instant < 0;
-        Map<Integer, ItemResult<ClockReading>> started = BrokerCalls.each(led.keySet(), broker -> {
+        var started = calls.start(led.keySet(), broker -> {
             ClockReading clock = of(clocks, broker).get();
-            calls.start(
-                    broker,
-                    request.toBuilder()
-                            .addAllShards(of(led, broker))
-                            .setEarliestNanos(clock.earliest(instant))
-                            .setLatestNanos(clock.latest(instant))
-                            .build());
-            return clock;
+            return request.toBuilder()
+                    .addAllShards(of(led, broker))
+                    .setEarliestNanos(clock.earliest(instant))
+                    .setLatestNanos(clock.latest(instant))
+                    .build();
         });
         while (services.now() - instant < 0) {
             term.pause(instant - services.now());
@@ -81,10 +78,12 @@ record ConsistentSnapshot(
             misses.add("The metadata missed the instant of the snapshot.");
         }
         started.forEach((broker, result) -> {
-            Fault fault = result.then(clock -> {
+            Fault fault = result.then(response -> {
                         calls.await(broker, request.getNumber(), instant + MAX_WAIT.toNanos())
                                 .forEach(report -> shards.put(report.getId(), report));
-                        if (!clock.agreesWith(calls.clock(broker))) {
+                        ClockReading later =
+                                of(calls.clocks(List.of(broker)), broker).get();
+                        if (!of(clocks, broker).get().agreesWith(later)) {
                             misses.add("The clock of broker " + broker + " jumped during the snapshot.");
                         }
                         return broker;

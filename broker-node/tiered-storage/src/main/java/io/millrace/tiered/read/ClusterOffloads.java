@@ -2,7 +2,6 @@ package io.millrace.tiered.read;
 
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.routing.Parallel;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.internal.v1.CountOffloadedRequest;
 import io.millrace.internal.v1.CountOffloadedResponse;
@@ -10,29 +9,24 @@ import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.RestoreRow;
 import io.millrace.v1.OffloadStatus;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.IntPredicate;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /** Adds up the {@link LedOffloads} of all brokers. It needs no object store. Thread safe; calls block. */
-public record ClusterOffloads(
-        Supplier<ClusterImage> image, Router router, IntPredicate isReachable, LongSupplier nanos) {
+public record ClusterOffloads(Router router) {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     public OffloadStatus status() {
-        ClusterImage before = image.get();
+        ClusterImage before = router.image();
         if (before.backups().repositories().isEmpty() && !before.brokers().isEmpty()) {
             return OffloadStatus.newBuilder().setComplete(true).build();
         }
-        Map<Integer, CountOffloadedResponse.Shard> counts = query(before);
+        Map<Integer, CountOffloadedResponse.Shard> counts = query();
         // A partition that has moved meanwhile may be in the count of neither shard.
         boolean isComplete = !counts.isEmpty()
                 && counts.keySet().containsAll(before.servingShards())
                 && before.backups().restore().getState() != RestoreRow.State.RUNNING
-                && before.layout().equals(image.get().layout());
+                && before.layout().equals(router.image().layout());
         OffloadStatus.Builder sum = OffloadStatus.newBuilder().setComplete(isComplete);
         for (CountOffloadedResponse.Shard shard : counts.values()) {
             sum.setOffloadedBytes(sum.getOffloadedBytes() + shard.getOffloadedBytes())
@@ -47,20 +41,15 @@ public record ClusterOffloads(
     }
 
     /** Returns the counts of the leaders that respond, by shard. */
-    private Map<Integer, CountOffloadedResponse.Shard> query(ClusterImage metadata) {
-        List<Integer> brokers = metadata.brokers().values().stream()
-                .filter(broker -> broker.state() != BrokerEntry.State.REMOVED)
-                .map(BrokerEntry::id)
-                .filter(isReachable::test)
-                .toList();
+    private Map<Integer, CountOffloadedResponse.Shard> query() {
         Map<Integer, CountOffloadedResponse.Shard> counts = new TreeMap<>();
-        Parallel.each(
-                        brokers,
-                        broker -> router.callBroker(
-                                broker,
-                                PeerServiceGrpc.getCountOffloadedMethod(),
-                                CountOffloadedRequest.getDefaultInstance(),
-                                nanos.getAsLong() + TIMEOUT.toNanos()))
+        router
+                .callBrokers(
+                        router.reachableMembers(),
+                        PeerServiceGrpc.getCountOffloadedMethod(),
+                        CountOffloadedRequest.getDefaultInstance(),
+                        TIMEOUT)
+                .values()
                 .stream()
                 .filter(result -> result.fault() == null)
                 .flatMap(result -> result.get().getShardsList().stream())
@@ -71,7 +60,7 @@ public record ClusterOffloads(
 
     /** Returns why this broker, which has no object store, may need one; empty: the cluster has left its store, or never had one. */
     public String needForStore(OffloadStatus status) {
-        ClusterImage metadata = image.get();
+        ClusterImage metadata = router.image();
         if (metadata.backups().repositories().isEmpty()) {
             return "";
         }

@@ -8,11 +8,10 @@ import io.millrace.internal.v1.DiskExcessResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 
 /** Finds out how many bytes a broker has to free because its disk is nearly full, or can take in a recall. Thread safe. */
-public record DiskExcess(Router router, IntPredicate isReachable, LongSupplier nanos) {
+public record DiskExcess(Router router) {
     private static final int FULL_PERCENT = 85;
     /** A recall stops well before evictions begin, so that it does not displace the records of other topics. */
     private static final int RECALL_PERCENT = 80;
@@ -60,7 +59,7 @@ public record DiskExcess(Router router, IntPredicate isReachable, LongSupplier n
     }
 
     private Optional<DiskExcessResponse> query(int broker) {
-        if (!isReachable.test(broker)) {
+        if (!router.isReachable(broker)) {
             return Optional.empty();
         }
         try {
@@ -68,7 +67,7 @@ public record DiskExcess(Router router, IntPredicate isReachable, LongSupplier n
                     broker,
                     PeerServiceGrpc.getDiskExcessMethod(),
                     DiskExcessRequest.getDefaultInstance(),
-                    nanos.getAsLong() + TIMEOUT.toNanos()));
+                    router.deadline(TIMEOUT)));
         } catch (FaultException e) {
             return Optional.empty();
         }

@@ -4,6 +4,7 @@ import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
@@ -13,10 +14,10 @@ import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.metadata.replica.RestoreEntries;
 import io.millrace.broker.metadata.restore.RestoreChanges;
-import io.millrace.broker.metadata.routing.ItemResult;
-import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.common.Faults;
@@ -33,8 +34,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
@@ -88,7 +90,8 @@ final class RestoreRun {
             Map<ByteString, UUID> groups = forEachGroup(this::createGroup);
             writePartitions(withTopics, groups);
             // Only now are they Kafka groups, which expire unless they have positions.
-            var unused = forEachGroup(group -> complete(group, Objects.requireNonNull(groups.get(group.getId()))));
+            var unused = forEachGroup(
+                    (scope, group) -> complete(scope, group, Objects.requireNonNull(groups.get(group.getId()))));
             if (isWholeCluster) {
                 entries.addAccess(translation.access(runningImage().access()));
                 addQuotas();
@@ -114,32 +117,36 @@ final class RestoreRun {
         }
     }
 
-    private Map<ByteString, UUID> forEachGroup(Function<SnapshotEntry.Group, UUID> step) {
+    private Map<ByteString, UUID> forEachGroup(
+            BiFunction<CallScope, SnapshotEntry.Group, CompletableFuture<UUID>> step) {
         Map<ByteString, UUID> ids = new HashMap<>();
         for (List<SnapshotEntry.Group> some : Lists.partition(List.copyOf(inventory.groups()), GROUPS_AT_ONCE)) {
-            List<ItemResult<UUID>> results = Parallel.each(some, step);
-            for (int i = 0; i < some.size(); i++) {
-                ids.put(some.get(i).getId(), results.get(i).get());
-            }
+            ClusterImage image = cluster.commands().router().image();
+            cluster.commands()
+                    .inBatches(some, group -> image.homeShard(translation.name(group)), deadline(), step)
+                    .forEach((group, id) -> ids.put(group.getId(), id.get()));
             advance(0);
         }
         return ids;
     }
 
     /** Returns the id of the group with this name, which may exist already. */
-    private UUID createGroup(SnapshotEntry.Group group) {
+    private CompletableFuture<UUID> createGroup(CallScope scope, SnapshotEntry.Group group) {
         QualifiedName name = translation.name(group);
-        return atHome(name, new ShardCommand.CreateGroup(name.key(), translation.derived(IdBytes.id(group.getId()))))
-                .group()
-                .id();
+        return atHome(
+                        scope,
+                        name,
+                        new ShardCommand.CreateGroup(name.key(), translation.derived(IdBytes.id(group.getId()))))
+                .thenApply(created -> created.group().id());
     }
 
-    private UUID complete(SnapshotEntry.Group group, UUID id) {
+    private CompletableFuture<UUID> complete(CallScope scope, SnapshotEntry.Group group, UUID id) {
         SnapshotEntry.Group whole = translation.restored(group, id);
         SnapshotEntry.Group plain =
                 whole.toBuilder().clearSubscriptions().clearPaused().build();
         List<Message> rows = new ArrayList<>(whole.getSubscriptionsList());
         rows.addAll(whole.getPausedList());
+        List<RestoreRowsCommand> commands = new ArrayList<>();
         for (List<Message> some : rows.isEmpty() ? List.of(rows) : RowGroups.of(rows, RowWriter.COMMAND_BYTES)) {
             SnapshotEntry.Group.Builder part = plain.toBuilder();
             for (Message row : some) {
@@ -149,17 +156,16 @@ final class RestoreRun {
                     part.addPaused((SnapshotEntry.PausedPartition) row);
                 }
             }
-            var unused = atHome(
-                    translation.name(group),
-                    new ShardCommand.RestoreRows(
-                            RestoreRowsCommand.newBuilder().addGroups(part).build()));
+            commands.add(RestoreRowsCommand.newBuilder().addGroups(part).build());
         }
-        return id;
+        return Steps.inOrder(commands, one -> atHome(scope, translation.name(group), new ShardCommand.RestoreRows(one)))
+                .thenApply(done -> id);
     }
 
-    private <R extends CommandResult> R atHome(QualifiedName group, ShardCommand<R> command) {
+    private <R extends CommandResult> CompletableFuture<R> atHome(
+            CallScope scope, QualifiedName group, ShardCommand<R> command) {
         return cluster.commands()
-                .execute(image -> image.homeShard(group), command, GroupName.resource(group), deadline());
+                .submit(scope.withDeadline(deadline()), CallTarget.home(group), command, GroupName.resource(group));
     }
 
     private void writePartitions(ClusterImage image, Map<ByteString, UUID> groups) {

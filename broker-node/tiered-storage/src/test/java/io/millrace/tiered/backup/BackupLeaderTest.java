@@ -25,7 +25,6 @@ class BackupLeaderTest {
             BackupServices services = new BackupServices(
                     repositories,
                     Router.standalone(() -> ClusterImage.EMPTY, () -> 0),
-                    broker -> false,
                     Duration.ofMinutes(1),
                     Duration.ofDays(1),
                     Duration.ofHours(1),
