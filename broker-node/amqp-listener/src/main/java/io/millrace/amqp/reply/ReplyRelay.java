@@ -7,9 +7,8 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,8 +23,7 @@ final class ReplyRelay {
     /** A larger reply has a call of its own. */
     private static final int MAX_CALL_BYTES = 1 << 20;
 
-    private final Consumer<DeliverRepliesRequest> call;
-    private final Executor calls;
+    private final Function<DeliverRepliesRequest, CompletableFuture<?>> call;
     private final IntConsumer onDropped;
 
     /** Bounded by the publishers' memory, which a reply holds until it is done. */
@@ -37,10 +35,9 @@ final class ReplyRelay {
 
     private record Waiter(DirectReply reply, Runnable done) {}
 
-    /** @param call blocks, and throws if the broker cannot be reached */
-    ReplyRelay(Consumer<DeliverRepliesRequest> call, Executor calls, IntConsumer onDropped) {
+    /** @param call returns a future that fails if the broker cannot be reached */
+    ReplyRelay(Function<DeliverRepliesRequest, CompletableFuture<?>> call, IntConsumer onDropped) {
         this.call = call;
-        this.calls = calls;
         this.onDropped = onDropped;
     }
 
@@ -53,25 +50,24 @@ final class ReplyRelay {
             }
             isSending = true;
         }
-        try {
-            calls.execute(this::sendAll);
-        } catch (RejectedExecutionException e) {
-            drop(List.of(), e);
-        }
+        sendNext();
     }
 
-    private void sendAll() {
-        for (List<Waiter> some = next(); !some.isEmpty(); some = next()) {
-            DeliverRepliesRequest.Builder request = DeliverRepliesRequest.newBuilder();
-            some.forEach(waiter -> request.addReplies(waiter.reply()));
-            try {
-                call.accept(request.build());
-            } catch (RuntimeException e) {
-                drop(some, e);
-                return;
-            }
-            some.forEach(waiter -> waiter.done().run());
+    private void sendNext() {
+        List<Waiter> some = next();
+        if (some.isEmpty()) {
+            return;
         }
+        DeliverRepliesRequest.Builder request = DeliverRepliesRequest.newBuilder();
+        some.forEach(waiter -> request.addReplies(waiter.reply()));
+        var unused = call.apply(request.build()).whenComplete((response, failure) -> {
+            if (failure == null) {
+                some.forEach(waiter -> waiter.done().run());
+                sendNext();
+            } else {
+                drop(some, failure);
+            }
+        });
     }
 
     private synchronized List<Waiter> next() {
@@ -89,7 +85,7 @@ final class ReplyRelay {
     }
 
     /** Drops the waiting replies too, so that an unreachable broker holds their memory for only one timeout. */
-    private void drop(List<Waiter> failed, RuntimeException cause) {
+    private void drop(List<Waiter> failed, Throwable cause) {
         List<Waiter> all = new ArrayList<>(failed);
         synchronized (this) {
             all.addAll(waiting);

@@ -5,6 +5,7 @@ import io.millrace.amqp.queue.Message;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.frontend.FrontEndContext;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.Router;
@@ -112,13 +113,10 @@ public final class ReplyRoutes {
         if (!isOther(address.broker())) {
             return CompletableFuture.completedFuture(receivers.containsKey(address));
         }
-        return CompletableFuture.completedFuture(FindReplyConsumerRequest.newBuilder()
-                        .setConsumer(address.encode())
-                        .build())
-                .thenApplyAsync(
-                        request -> brokers.callBroker(
-                                address.broker(), PeerServiceGrpc.getFindReplyConsumerMethod(), request, deadline(0)),
-                        context.calls())
+        FindReplyConsumerRequest request = FindReplyConsumerRequest.newBuilder()
+                .setConsumer(address.encode())
+                .build();
+        return brokers.send(scope(0), address.broker(), PeerServiceGrpc.getFindReplyConsumerMethod(), request)
                 .handle((response, failure) -> failure == null && response.getExists());
     }
 
@@ -128,13 +126,13 @@ public final class ReplyRoutes {
 
     private ReplyRelay newRelay(int broker) {
         return new ReplyRelay(
-                request -> brokers.callBroker(
-                        broker,
-                        PeerServiceGrpc.getDeliverRepliesMethod(),
-                        request,
-                        deadline(request.getSerializedSize())),
-                context.calls(),
+                request -> brokers.send(
+                        scope(request.getSerializedSize()), broker, PeerServiceGrpc.getDeliverRepliesMethod(), request),
                 dropped::add);
+    }
+
+    private CallScope scope(int bytes) {
+        return new CallScope(Runnable::run, brokers.clock(), deadline(bytes));
     }
 
     private long deadline(int bytes) {

@@ -84,7 +84,7 @@ public final class BalanceLoop implements Controller {
     public void tick() {
         ClusterImage image = term.image();
         Pass before = last;
-        long nowMillis = TimeUnit.NANOSECONDS.toMillis(survey.nanos().getAsLong());
+        long nowMillis = TimeUnit.NANOSECONDS.toMillis(survey.router().clock().getAsLong());
         if (image.formats() >= Formats.THIRD && (before == null || isDue(before, nowMillis))) {
             pass(image, nowMillis);
         }

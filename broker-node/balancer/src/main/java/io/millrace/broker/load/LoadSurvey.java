@@ -4,11 +4,12 @@ import com.google.common.collect.Maps;
 import io.millrace.broker.balance.Balancer;
 import io.millrace.broker.balance.Candidate;
 import io.millrace.broker.balance.Load;
-import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.LayoutCodec;
-import io.millrace.broker.metadata.routing.Parallel;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.placement.Capacity;
 import io.millrace.broker.placement.Move;
@@ -19,24 +20,21 @@ import io.millrace.internal.v1.MeasuredLoad;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.ReportLoadRequest;
 import io.millrace.internal.v1.ReportLoadResponse;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.function.IntPredicate;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Queries the {@link LocalLoad} of the brokers. Needs formats 3. Thread safe; blocks. */
-public record LoadSurvey(Router router, IntPredicate isReachable, LongSupplier nanos) implements Candidate.Source {
+public record LoadSurvey(Router router) implements Candidate.Source {
     private static final Logger LOG = LoggerFactory.getLogger(LoadSurvey.class);
-    private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final long LIST_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration LIST_TIMEOUT = Duration.ofSeconds(20);
 
     /** The reports of the brokers that have responded. */
     public record Reports(Map<Integer, ReportLoadResponse> byBroker) {
@@ -101,7 +99,7 @@ public record LoadSurvey(Router router, IntPredicate isReachable, LongSupplier n
 
     public Reports reports(ClusterImage image) {
         return reports(image.brokers().values().stream()
-                .filter(broker -> broker.state() != BrokerEntry.State.REMOVED && isReachable.test(broker.id()))
+                .filter(broker -> broker.state() != BrokerEntry.State.REMOVED && router.isReachable(broker.id()))
                 .map(BrokerEntry::id)
                 .toList());
     }
@@ -112,18 +110,11 @@ public record LoadSurvey(Router router, IntPredicate isReachable, LongSupplier n
     }
 
     private Reports reports(List<Integer> brokers) {
-        Map<Integer, ReportLoadResponse> reports = new ConcurrentHashMap<>();
-        var unused = Parallel.each(brokers, broker -> {
-            reports.put(
-                    broker,
-                    router.callBroker(
-                            broker,
-                            PeerServiceGrpc.getReportLoadMethod(),
-                            ReportLoadRequest.getDefaultInstance(),
-                            nanos.getAsLong() + REPORT_NANOS));
-            return broker;
-        });
-        return new Reports(reports);
+        return new Reports(ItemResult.succeeded(router.callBrokers(
+                brokers,
+                PeerServiceGrpc.getReportLoadMethod(),
+                ReportLoadRequest.getDefaultInstance(),
+                REPORT_TIMEOUT)));
     }
 
     @Override
@@ -136,10 +127,11 @@ public record LoadSurvey(Router router, IntPredicate isReachable, LongSupplier n
         try {
             return router
                     .call(
-                            shard,
-                            RetryPolicy.of(fault -> false, nanos.getAsLong() + LIST_NANOS),
+                            CallTarget.shard(shard),
+                            CallPolicy.ONCE,
                             PeerServiceGrpc.getListCandidatesMethod(),
-                            request)
+                            request,
+                            router.deadline(LIST_TIMEOUT))
                     .getGroupsList()
                     .stream()
                     .map(group -> new Candidate(

@@ -38,8 +38,7 @@ class BalanceLoopTest {
             scale.addShard(2, List.of(2));
             scale.activateShard(2);
             scale.retireShard(2);
-            LoadSurvey survey =
-                    new LoadSurvey(Router.standalone(() -> ClusterImage.EMPTY, () -> 0), broker -> false, () -> 0);
+            LoadSurvey survey = new LoadSurvey(Router.standalone(() -> ClusterImage.EMPTY, () -> 0));
 
             metadata.assertWritesOnlyInItsTerm(
                     successor,

@@ -5,7 +5,7 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
-import io.millrace.error.FaultException;
+import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.RenewReadLeasesRequest;
 import io.millrace.internal.v1.RenewReadLeasesResponse;
@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -41,7 +40,6 @@ public final class ReadLeases {
 
     private final Partitions partitions;
     private final Router peers;
-    private final Executor calls;
     private final LongSupplier nanos;
 
     /** The leases of this broker by shard, oldest first. The lists are immutable. */
@@ -57,11 +55,9 @@ public final class ReadLeases {
 
     private record Follower(int shard, int broker) {}
 
-    /** @param calls runs the calls to leaders, which block */
-    public ReadLeases(Partitions partitions, Router peers, Executor calls, LongSupplier nanos) {
+    public ReadLeases(Partitions partitions, Router peers, LongSupplier nanos) {
         this.partitions = partitions;
         this.peers = peers;
-        this.calls = calls;
         this.nanos = nanos;
     }
 
@@ -104,31 +100,36 @@ public final class ReadLeases {
             }
         }
         requests.forEach((leader, request) -> {
-            if (!called.contains(leader)) {
-                calls.execute(() -> call(leader, request.build()));
+            if (called.add(leader)) {
+                call(leader, request.build());
             }
         });
     }
 
     private void call(int leader, RenewReadLeasesRequest request) {
-        if (!called.add(leader)) {
-            return;
-        }
         long sentNanos = nanos.getAsLong();
-        try {
-            peers.callBroker(leader, PeerServiceGrpc.getRenewReadLeasesMethod(), request, sentNanos + REPORT_NANOS)
-                    .getIndexesMap()
-                    .forEach((shard, index) -> held.merge(
-                            shard,
-                            List.of(new Lease(index, sentNanos + DURATION.toNanos())),
-                            (earlier, added) -> Stream.concat(earlier.stream(), added.stream())
-                                    .filter(lease -> lease.endNanos() - sentNanos > 0)
-                                    .toList()));
-        } catch (FaultException e) {
-            LOG.debug("Broker {} granted no read lease: {}", leader, e.getMessage());
-        } finally {
-            called.remove(leader);
-        }
+        var unused = peers.send(
+                        peers.scope(Runnable::run, Duration.ofNanos(REPORT_NANOS)),
+                        leader,
+                        PeerServiceGrpc.getRenewReadLeasesMethod(),
+                        request)
+                .thenAccept(
+                        response -> response.getIndexesMap().forEach((shard, index) -> hold(shard, index, sentNanos)))
+                .whenComplete((done, failure) -> {
+                    called.remove(leader);
+                    if (failure != null) {
+                        LOG.debug("Broker {} granted no read lease: {}", leader, Waiting.faultOf(failure, ""));
+                    }
+                });
+    }
+
+    private void hold(int shard, long index, long sentNanos) {
+        held.merge(
+                shard,
+                List.of(new Lease(index, sentNanos + DURATION.toNanos())),
+                (earlier, added) -> Stream.concat(earlier.stream(), added.stream())
+                        .filter(lease -> lease.endNanos() - sentNanos > 0)
+                        .toList());
     }
 
     /** Whether this broker may serve reads of a shard as a follower. Its metadata must be current, since it has the ACLs. */

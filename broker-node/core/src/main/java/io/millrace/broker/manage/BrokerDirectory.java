@@ -52,9 +52,11 @@ public final class BrokerDirectory {
     }
 
     private BrokerDetails query(int id) {
-        if (!brokers.members().contains(id)) {
+        if (!brokers.router().members().contains(id)) {
             throw Faults.invalid(
-                    "broker/" + id, "The cluster has no broker " + id + ". Its brokers are " + brokers.members() + ".");
+                    "broker/" + id,
+                    "The cluster has no broker " + id + ". Its brokers are "
+                            + brokers.router().members() + ".");
         }
         brokers.checkAvailable(id);
         return BrokerWire.decode(brokers.router()

@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.net.ClientSockets;
 import io.millrace.common.Faults;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Lists and closes the client connections of all brokers. Users see and close their own connections. Seeing those of
@@ -52,7 +54,7 @@ public final class Clients {
     /** Returns the connections that the caller may see, in all namespaces, by broker and id. */
     public ConnectionListing list(Caller caller) {
         boolean seesAll = caller.may(Operation.MONITOR, Resource.CLUSTER);
-        BrokerSurvey.Answers<ClientConnection> all = brokers.run(this::connectionsOf);
+        BrokerSurvey.Answers<ClientConnection> all = brokers.run(broker -> connectionsOf(broker, new ArrayList<>()));
         return new ConnectionListing(
                 all.values().stream()
                         .filter(connection -> seesAll || isOwn(caller, connection))
@@ -116,11 +118,9 @@ public final class Clients {
         RefusalsRequest request = caller.may(Operation.MONITOR, Resource.CLUSTER)
                 ? RefusalsRequest.getDefaultInstance()
                 : RefusalsRequest.newBuilder().setUser(caller.user()).build();
-        BrokerSurvey.Answers<ClientRefusal> all = brokers.run(broker -> {
-            var response = brokers.router()
-                    .callBroker(broker, PeerServiceGrpc.getRefusalsMethod(), request, brokers.deadlineNanos());
-            return ConnectionWire.decode(response).refusals();
-        });
+        BrokerSurvey.Answers<ClientRefusal> all =
+                brokers.run(broker -> broker.call(PeerServiceGrpc.getRefusalsMethod(), request)
+                        .thenApply(response -> ConnectionWire.decode(response).refusals()));
         return new ClientRefusal.Listing(
                 all.values().stream()
                         .sorted(Comparator.comparingLong(ClientRefusal::lastMillis)
@@ -140,23 +140,25 @@ public final class Clients {
         return !caller.user().isEmpty() && caller.user().equals(connection.user());
     }
 
-    private List<ClientConnection> connectionsOf(int broker) {
-        List<ClientConnection> all = new ArrayList<>();
-        long deadline = brokers.deadlineNanos();
-        ConnectionsResponse page;
-        do {
-            ConnectionsRequest request = ConnectionsRequest.newBuilder()
-                    .setAfterId(all.isEmpty() ? "" : all.get(all.size() - 1).id())
-                    .build();
-            page = brokers.router().callBroker(broker, PeerServiceGrpc.getConnectionsMethod(), request, deadline);
+    private static CompletableFuture<List<ClientConnection>> connectionsOf(
+            Destination broker, List<ClientConnection> all) {
+        ConnectionsRequest request = ConnectionsRequest.newBuilder()
+                .setAfterId(all.isEmpty() ? "" : all.get(all.size() - 1).id())
+                .build();
+        return broker.call(PeerServiceGrpc.getConnectionsMethod(), request).thenCompose(page -> {
             page.getConnectionsList().forEach(connection -> all.add(ConnectionWire.decode(connection)));
-        } while (page.getMore());
-        return all;
+            return page.getMore() ? connectionsOf(broker, all) : CompletableFuture.completedFuture(all);
+        });
     }
 
     private ConnectionsResponse localPage(ConnectionsRequest request, long deadlineNanos) {
         Iterator<ClientConnection> remaining =
-                Waiting.await(sockets.describe(), "connection", deadlineNanos, brokers.nanos()).stream()
+                Waiting.await(
+                                sockets.describe(),
+                                "connection",
+                                deadlineNanos,
+                                brokers.router().clock())
+                        .stream()
                         .filter(connection -> connection.id().compareTo(request.getAfterId()) > 0)
                         .sorted(Comparator.comparing(ClientConnection::id))
                         .iterator();

@@ -10,9 +10,11 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
+import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.QueueDispatch;
@@ -68,7 +70,8 @@ public final class QueueMeter {
     /** As {@link Messaging#statistics}. */
     public Map<String, QueueStatistics> statistics(Caller caller, List<String> names) {
         // A leader of an older release never answers, and the counts of the others must not wait for it.
-        long deadline = brokers.nanos().getAsLong() + (partitions.image().formats() < Formats.THIRD ? 0 : RETRY_NANOS);
+        long deadline =
+                brokers.router().clock().getAsLong() + (partitions.image().formats() < Formats.THIRD ? 0 : RETRY_NANOS);
         Retry retry = brokers.router().retry(ShardEntry.METADATA_SHARD);
         Map<String, QueueStatistics> all = new HashMap<>();
         while (true) {
@@ -79,7 +82,7 @@ public final class QueueMeter {
                     .toList();
             Map<String, QueueStatistics> found = collect(caller.namespace(), missing);
             all.putAll(found);
-            long remaining = deadline - brokers.nanos().getAsLong();
+            long remaining = deadline - brokers.router().clock().getAsLong();
             if (found.size() == missing.size() || remaining <= 0) {
                 return all;
             }
@@ -131,22 +134,27 @@ public final class QueueMeter {
         return partitions.leader(Partitions.shardOf(topic, number)).broker();
     }
 
-    private List<MeasuredQueue> measureAt(int broker, Namespace namespace, List<Named> queues) {
+    private CompletableFuture<List<MeasuredQueue>> measureAt(Destination to, Namespace namespace, List<Named> queues) {
         List<String> led = queues.stream()
-                .filter(queue -> numbers(queue.topic()).anyMatch(number -> leader(queue.topic(), number) == broker))
+                .filter(queue ->
+                        numbers(queue.topic()).anyMatch(number -> leader(queue.topic(), number) == to.broker()))
                 .map(queue -> queue.queue().name())
                 .toList();
         List<MeasuredQueue> measured = new ArrayList<>();
-        for (List<String> some : Lists.partition(led, QUEUES_PER_CALL)) {
-            MeasureQueuesRequest request = MeasureQueuesRequest.newBuilder()
-                    .setNamespace(namespace.name())
-                    .addAllQueues(some)
-                    .build();
-            measured.addAll(brokers.router()
-                    .callBroker(broker, PeerServiceGrpc.getMeasureQueuesMethod(), request, brokers.deadlineNanos())
-                    .getQueuesList());
-        }
-        return measured;
+        return Steps.inOrder(Lists.partition(led, QUEUES_PER_CALL), some -> {
+                    MeasureQueuesRequest request = MeasureQueuesRequest.newBuilder()
+                            .setNamespace(namespace.name())
+                            .addAllQueues(some)
+                            .build();
+                    return brokers.router()
+                            .send(
+                                    to.scope().withDeadline(brokers.deadlineNanos()),
+                                    to.broker(),
+                                    PeerServiceGrpc.getMeasureQueuesMethod(),
+                                    request)
+                            .thenAccept(response -> measured.addAll(response.getQueuesList()));
+                })
+                .thenApply(done -> measured);
     }
 
     private MeasureQueuesResponse measureHere(MeasureQueuesRequest request, long deadlineNanos) {
@@ -180,7 +188,8 @@ public final class QueueMeter {
     /** Leaves out the queues that cannot be counted. */
     private List<MeasuredQueue> measure(List<Named> queues, long deadlineNanos) {
         return ItemResult.each(queues, this::count).stream()
-                .map(started -> started.then(count -> Waiting.await(count, "queue", deadlineNanos, brokers.nanos())))
+                .map(started -> started.then(count -> Waiting.await(
+                        count, "queue", deadlineNanos, brokers.router().clock())))
                 .filter(result -> result.fault() == null)
                 .map(ItemResult::get)
                 .toList();
@@ -195,7 +204,11 @@ public final class QueueMeter {
                         places)
                 .thenApply(counts -> {
                     RateSample now = RateSample.of(
-                            brokers.nanos().getAsLong(), places.size(), leader(queue.topic(), 0), published, counts);
+                            brokers.router().clock().getAsLong(),
+                            places.size(),
+                            leader(queue.topic(), 0),
+                            published,
+                            counts);
                     QueueStatistics statistics =
                             now.withRatesOf(samples.merge(queue.queue().id(), now, RateSample::next));
                     return MeasuredQueue.newBuilder()
@@ -241,7 +254,9 @@ public final class QueueMeter {
                     active.add(new Named(topic, queue));
                 } else {
                     samples.replace(
-                            queue.id(), last, last.idleAt(brokers.nanos().getAsLong()));
+                            queue.id(),
+                            last,
+                            last.idleAt(brokers.router().clock().getAsLong()));
                 }
             }
         }

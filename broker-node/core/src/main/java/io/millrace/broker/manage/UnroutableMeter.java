@@ -56,7 +56,7 @@ public final class UnroutableMeter {
     }
 
     private boolean exists(QualifiedName exchange) {
-        ClusterImage image = brokers.image().get();
+        ClusterImage image = brokers.router().image();
         return image.namespaces().contains(exchange.namespace())
                 && (exchange.name().isEmpty()
                         || image.exchanges(exchange.namespace()).get(exchange.name()) != null);
@@ -77,11 +77,9 @@ public final class UnroutableMeter {
         UnroutableRequest request = UnroutableRequest.newBuilder()
                 .setNamespace(caller.namespace().name())
                 .build();
-        BrokerSurvey.Answers<UnroutableCount> all = brokers.run(broker -> {
-            var response = brokers.router()
-                    .callBroker(broker, PeerServiceGrpc.getUnroutableMethod(), request, brokers.deadlineNanos());
-            return RouteWire.decode(response).exchanges();
-        });
+        BrokerSurvey.Answers<UnroutableCount> all =
+                brokers.run(broker -> broker.call(PeerServiceGrpc.getUnroutableMethod(), request)
+                        .thenApply(response -> RouteWire.decode(response).exchanges()));
         Map<String, UnroutableCount> sums = new TreeMap<>();
         all.values().forEach(count -> sums.merge(count.exchange(), count, UnroutableCount::plus));
         sums.keySet().removeIf(name -> !name.isEmpty() && !caller.may(Operation.DESCRIBE, Resource.topic(name)));

@@ -14,16 +14,18 @@ import io.millrace.broker.metadata.routing.Router;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 
 class BrokerSurveyTest {
+    private static final Router.Call<List<Integer>> OWN_ID =
+            to -> CompletableFuture.completedFuture(List.of(to.broker()));
+
     @Test
     void anUnreachableBrokerIsReportedAsMissingWithoutACall() {
-        Router router = Router.standalone(() -> ClusterImage.EMPTY, () -> 0);
-        ClusterImage image = withBrokers(Formats.THIRD, 1, 2, 3);
-        BrokerSurvey survey = new BrokerSurvey(() -> image, router, broker -> broker != 2, () -> 0);
+        BrokerSurvey survey = survey(1, Formats.THIRD, broker -> broker != 2);
 
-        BrokerSurvey.Answers<Integer> answers = survey.run(broker -> List.of(broker));
+        BrokerSurvey.Answers<Integer> answers = survey.run(OWN_ID);
 
         assertThat(answers.values()).containsExactly(1, 3);
         assertThat(answers.missing()).containsExactly(2);
@@ -31,14 +33,18 @@ class BrokerSurveyTest {
 
     @Test
     void otherBrokersAreQueriedOnlyInAFinalizedCluster() {
-        assertThat(surveyOfBrokerTwo(Formats.SECOND).run(List::of))
+        assertThat(surveyOfBrokerTwo(Formats.SECOND).run(OWN_ID))
                 .isEqualTo(new BrokerSurvey.Answers<>(List.of(2), List.of(1, 3)));
-        assertThat(surveyOfBrokerTwo(Formats.SECOND).runInAnyFormats(List::of).values())
+        assertThat(surveyOfBrokerTwo(Formats.SECOND).runInAnyFormats(OWN_ID).values())
                 .containsExactly(1, 2, 3);
-        assertThat(surveyOfBrokerTwo(Formats.THIRD).run(List::of).values()).containsExactly(1, 2, 3);
+        assertThat(surveyOfBrokerTwo(Formats.THIRD).run(OWN_ID).values()).containsExactly(1, 2, 3);
     }
 
     private static BrokerSurvey surveyOfBrokerTwo(int formats) {
+        return survey(2, formats, broker -> true);
+    }
+
+    private static BrokerSurvey survey(int self, int formats, IntPredicate isReachable) {
         PeerTransport unused = new PeerTransport() {
             @Override
             public <Q, A> CompletableFuture<A> call(
@@ -46,12 +52,8 @@ class BrokerSurveyTest {
                 throw new AssertionError("The questions of this test make no calls");
             }
         };
-        return new BrokerSurvey(
-                () -> withBrokers(formats, 1, 2, 3),
-                Router.inCluster(
-                        2, new LeaderTable(), unused, broker -> true, () -> withBrokers(formats, 1, 2, 3), () -> 0),
-                broker -> true,
-                () -> 0);
+        return new BrokerSurvey(Router.inCluster(
+                self, new LeaderTable(), unused, isReachable, () -> withBrokers(formats, 1, 2, 3), () -> 0));
     }
 
     private static ClusterImage withBrokers(int formats, int... ids) {

@@ -9,8 +9,8 @@ import io.millrace.broker.metadata.quota.QuotaKey;
 import io.millrace.broker.metadata.quota.QuotaKind;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.Namespace;
-import io.millrace.error.FaultException;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.ReportUsageRequest;
 import io.millrace.internal.v1.ReportUsageResponse;
@@ -22,7 +22,6 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,21 +40,19 @@ public final class UsageReports {
     private final QuotaManager quotas;
     private final Partitions partitions;
     private final Router brokers;
-    private final Executor senders;
 
-    /** The brokers to which a report is in transit. They are skipped, so one that hangs occupies one thread. */
+    /** The brokers to which a report is in transit. They are skipped, so reports do not pile up for one that hangs. */
     private final Set<Integer> sending = ConcurrentHashMap.newKeySet();
 
     private ClusterImage previous = ClusterImage.EMPTY;
     private boolean limitsStorage;
     private long rounds;
 
-    public UsageReports(int self, QuotaManager quotas, Partitions partitions, Router brokers, Executor senders) {
+    public UsageReports(int self, QuotaManager quotas, Partitions partitions, Router brokers) {
         this.self = self;
         this.quotas = quotas;
         this.partitions = partitions;
         this.brokers = brokers;
-        this.senders = senders;
     }
 
     public void register() {
@@ -93,7 +90,7 @@ public final class UsageReports {
         } else {
             ReportUsageRequest report = report(image, limitsStorage && isMeasurementDue(image));
             noteSizes(report);
-            others.stream().filter(sending::add).forEach(broker -> senders.execute(() -> send(broker, report)));
+            others.stream().filter(sending::add).forEach(broker -> send(broker, report));
         }
         quotas.stored.sum(limitsStorage ? image.shards().keySet() : Set.of());
         quotas.stored.forgetRefusals(name -> !image.namespaces().contains(new Namespace(name)));
@@ -144,16 +141,19 @@ public final class UsageReports {
     }
 
     private void send(int broker, ReportUsageRequest report) {
-        try {
-            var unused = brokers.callBroker(
-                    broker,
-                    PeerServiceGrpc.getReportUsageMethod(),
-                    report,
-                    quotas.rates.nanos() + 2 * INTERVAL.toNanos());
-        } catch (FaultException e) {
-            LOG.debug("Failed to report the quota usage to broker {}: {}", broker, e.getMessage());
-        } finally {
-            sending.remove(broker);
-        }
+        var unused = brokers.send(
+                        brokers.scope(Runnable::run, INTERVAL.multipliedBy(2)),
+                        broker,
+                        PeerServiceGrpc.getReportUsageMethod(),
+                        report)
+                .whenComplete((response, failure) -> {
+                    sending.remove(broker);
+                    if (failure != null) {
+                        LOG.debug(
+                                "Failed to report the quota usage to broker {}: {}",
+                                broker,
+                                Waiting.faultOf(failure, ""));
+                    }
+                });
     }
 }

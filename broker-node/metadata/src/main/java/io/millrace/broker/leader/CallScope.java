@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deadline of an operation that calls shards or brokers, and the executor on which it continues. No step runs on
- * a network thread or on a shard's writer, so steps may read the disk. Immutable.
+ * The deadline of an operation that calls shards or brokers, and the executor on which it continues. Steps may read the
+ * disk, unless the executor is direct. That suits only a single call to another broker, without retries. Immutable.
  */
 public record CallScope(Executor executor, CallClock clock, long deadlineNanos) {
     /** Returns the time until the deadline, which is negative after it. */

@@ -36,7 +36,7 @@ public final class PartitionStates {
     /** A shard without a leader must not delay the topics of the others for long. */
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    private static final Duration TIMEOUT_PER_PARTITION = Duration.ofNanos(200_000);
+    private static final Duration TIMEOUT_PER_PARTITION = Duration.ofMillis(1);
 
     private final Router router;
     private final Partitions replicas;
@@ -58,8 +58,12 @@ public final class PartitionStates {
         long deadline = router.deadline(TIMEOUT.plus(TIMEOUT_PER_PARTITION.multipliedBy(ids.size())));
         var results = router.await(
                 deadline,
-                scope ->
-                        router.byLeader(scope, ids, CallTarget::partition, CallPolicy.FAILOVER, PartitionStates::read));
+                scope -> router.byLeader(
+                        scope,
+                        ids,
+                        CallTarget::partition,
+                        CallPolicy.FAILOVER.withSearchTimeout(TIMEOUT),
+                        PartitionStates::read));
         ItemResult.succeeded(results)
                 .forEach((id, state) ->
                         Objects.requireNonNull(states.get(id.topic())).put(id.number(), state));

@@ -114,15 +114,7 @@ public final class ActiveMember implements AutoCloseable {
                 this::refuse,
                 nanos);
         this.inspector = new ClusterInspector(
-                self,
-                own,
-                membership.peers(),
-                view::image,
-                () -> membership.streams().connected(),
-                calls::isLeaving,
-                reports,
-                executor,
-                nanos);
+                self, own, router, view::image, () -> membership.streams().connected(), calls::isLeaving, reports);
         this.placement = new ControllerRuntime<>(
                 leadership, term -> new PlacementLoop(term, inspector::statuses, router, executor, failedSteps, nanos));
     }

@@ -4,17 +4,22 @@ import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.routing.Destination;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.HealthProblem;
 import io.millrace.broker.ops.ReplicaState;
-import io.millrace.broker.peer.PeerClient;
+import io.millrace.broker.peer.StatusCodec;
 import io.millrace.broker.placement.Move;
 import io.millrace.broker.placement.Reconciler;
-import io.millrace.error.FaultException;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.StatusRequest;
 import io.millrace.replication.ReplicaLag;
 import io.millrace.replication.VerificationState;
 import io.millrace.v1.ProblemCode;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -24,11 +29,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,15 +37,13 @@ import org.jspecify.annotations.Nullable;
 record ClusterInspector(
         int self,
         OwnReplicas own,
-        PeerClient peers,
+        Router router,
         Supplier<ClusterImage> image,
         Supplier<Set<Integer>> connected,
         BooleanSupplier isLeaving,
-        LeaderReports reports,
-        Executor executor,
-        LongSupplier nanos)
+        LeaderReports reports)
         implements ClusterHealth {
-    private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /** A leader of an earlier release does not measure the lag. Its followers may be this many entries behind. */
     private static final long UNMEASURED_LAG_ENTRIES = 2_000;
@@ -80,24 +79,17 @@ record ClusterInspector(
 
     /** Returns the status of this broker, and of each of the given ones that answers within a second. */
     Map<Integer, BrokerStatus> statusesOf(Set<Integer> brokers) {
-        Map<Integer, BrokerStatus> statuses = new ConcurrentHashMap<>();
-        List<CompletableFuture<Void>> asked = new ArrayList<>();
-        for (int broker : brokers) {
-            if (broker != self) {
-                asked.add(CompletableFuture.runAsync(() -> ask(broker, statuses), executor));
-            }
-        }
-        statuses.put(self, own.status());
-        CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new)).join();
-        return statuses;
+        Set<Integer> all = new TreeSet<>(brokers);
+        all.add(self);
+        return ItemResult.succeeded(
+                router.await(router.deadline(TIMEOUT), scope -> router.atEveryBroker(scope, all, this::status)));
     }
 
-    private void ask(int broker, Map<Integer, BrokerStatus> statuses) {
-        try {
-            statuses.put(broker, peers.status(broker, nanos.getAsLong() + ANSWER_NANOS));
-        } catch (FaultException e) {
-            // The broker does not answer, so it is missing from the view.
-        }
+    private CompletableFuture<BrokerStatus> status(Destination broker) {
+        return broker.isLocal()
+                ? broker.scope().supply(own::status)
+                : broker.call(PeerServiceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
+                        .thenApply(StatusCodec::decode);
     }
 
     private static String damage(int shard, int broker, ReplicaState state) {

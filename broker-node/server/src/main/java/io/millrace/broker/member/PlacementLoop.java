@@ -32,6 +32,7 @@ import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.ReplicaSeat;
 import io.millrace.internal.v1.VerifyMovedRequest;
 import io.millrace.replication.RaftVoter;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -148,7 +149,7 @@ final class PlacementLoop implements Controller {
         if (assignment(current, Capacity.unlimited(responding)).result().version() == current.version()) {
             return;
         }
-        Capacity capacity = new LoadSurvey(brokers, responding::contains, nanos).capacity(responding, moves);
+        Capacity capacity = new LoadSurvey(brokers).capacity(responding, moves);
         PlacementUpdate update = assignment(current, capacity);
         if (term.metadata().brokers().commit(update)) {
             Move.between(current, update.result()).forEach(move -> LOG.info("Assigned replicas of {}", move));
@@ -240,12 +241,13 @@ final class PlacementLoop implements Controller {
                 .addAllPlacement(step.placement())
                 .addAllSources(step.sources())
                 .setRaftIndex(step.raftIndex())));
-        long deadlineNanos = after(VERIFY_NANOS);
-        var unused = CompletableFuture.runAsync(
-                        () -> brokers()
-                                .callBroker(
-                                        broker, PeerServiceGrpc.getVerifyMovedMethod(), request.build(), deadlineNanos),
-                        executor)
+        var unused = CompletableFuture.completedFuture(request.build())
+                .thenCompose(built -> brokers()
+                        .send(
+                                brokers.scope(executor, Duration.ofNanos(VERIFY_NANOS)),
+                                broker,
+                                PeerServiceGrpc.getVerifyMovedMethod(),
+                                built))
                 .exceptionally(failure -> {
                     LOG.debug("Failed to request a verification from broker {}; will retry", broker, failure);
                     return null;

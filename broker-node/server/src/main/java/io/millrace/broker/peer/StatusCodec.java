@@ -67,7 +67,7 @@ public final class StatusCodec {
         return wire.build();
     }
 
-    static BrokerStatus decode(StatusResponse wire) {
+    public static BrokerStatus decode(StatusResponse wire) {
         return new BrokerStatus(
                 wire.getIncarnation(),
                 wire.getReplicasList().stream()

@@ -25,7 +25,7 @@ public record BalanceParts(BalanceAdmin admin, BrokerChanges brokerChanges) {
         Core core = built.core();
         BrokerConfig.Copies config = host.config().copies();
         Timing timing = new Timing(config.balanceDelay().toMillis());
-        LoadSurvey survey = new LoadSurvey(role.router(), role::isReachable, host.nanos());
+        LoadSurvey survey = new LoadSurvey(role.router());
         ShardCount count = role.shardCount();
         Consumer<List<Metrics.Labelled>> gauges = host.metrics()
                 .gauges(

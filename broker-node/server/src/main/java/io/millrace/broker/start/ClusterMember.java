@@ -194,11 +194,6 @@ final class ClusterMember implements ClusterRole {
     }
 
     @Override
-    public boolean isReachable(int broker) {
-        return broker == host.brokerId() || membership.isConnected(broker);
-    }
-
-    @Override
     public Router router() {
         return router;
     }
@@ -256,7 +251,7 @@ final class ClusterMember implements ClusterRole {
             }
         });
         if (host.config().copies().hasFollowerReads()) {
-            ReadLeases leases = new ReadLeases(core.partitions(), router, requests, host.nanos());
+            ReadLeases leases = new ReadLeases(core.partitions(), router, host.nanos());
             leases.register();
             core.fetches().enableFollowerReads(leases);
             checks.every("read-leases", ReadLeases.RENEWAL, leases::renew);

@@ -67,9 +67,6 @@ public sealed interface ClusterRole permits Standalone, ClusterMember {
     /** Returns the same client on each call. */
     Router router();
 
-    /** Whether a broker is this one, or responds to its heartbeats. */
-    boolean isReachable(int broker);
-
     /** Returns the check of any broker's replicas, given that of this broker's. */
     Verification.Replicas replicaChecks(ReplicaCheck local);
 

@@ -255,7 +255,7 @@ public record CoreParts(
                         environment.time(),
                         nanos),
                 new Management(
-                        new BrokerSurvey(view::image, role.router(), role::isReachable, nanos),
+                        new BrokerSurvey(role.router()),
                         host.sockets(),
                         namespaces,
                         topics,

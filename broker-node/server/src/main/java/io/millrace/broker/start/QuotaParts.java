@@ -8,17 +8,11 @@ import java.time.Duration;
 
 /** The step that starts the usage reports and the metrics of quotas. */
 final class QuotaParts {
-    private static final int REPORT_THREADS = 8;
 
     private QuotaParts() {}
 
     static void start(Host host, Core core, Router router) {
-        UsageReports reports = new UsageReports(
-                host.brokerId(),
-                core.quotas().quotas(),
-                core.partitions(),
-                router,
-                host.parts().pool("quota-reports", REPORT_THREADS));
+        UsageReports reports = new UsageReports(host.brokerId(), core.quotas().quotas(), core.partitions(), router);
         reports.register();
         QuotaMetrics metrics = new QuotaMetrics(host.metrics(), core.quotas());
         host.newTasks("quota tasks").every("quota-usage", Duration.ZERO, UsageReports.INTERVAL, () -> {

@@ -101,11 +101,6 @@ record Standalone(Host host, OwnReplicas own, Router router, Semaphore metadataL
     }
 
     @Override
-    public boolean isReachable(int broker) {
-        return broker == host.brokerId();
-    }
-
-    @Override
     public Verification.Replicas replicaChecks(ReplicaCheck local) {
         return (broker, request, sink) -> local.run(request, sink);
     }
