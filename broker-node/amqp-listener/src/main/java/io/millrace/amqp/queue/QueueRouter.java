@@ -6,9 +6,10 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.leader.Retry;
-import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
@@ -240,11 +241,19 @@ public final class QueueRouter {
     }
 
     /** Retries a call while the leader changes, or has not created the queue or its partition yet. Blocks. */
-    private <T> T atLeader(AmqpQueue queue, LongFunction<T> local, Router.RemoteAttempt<T> remote) {
+    private <T> T atLeader(AmqpQueue queue, LongFunction<T> local, BiFunction<Integer, Long, T> remote) {
         long deadline = nanos.getAsLong() + TIMEOUT.toNanos();
-        RetryPolicy policy = RetryPolicy.of(fault -> isTransient(fault.code()) && exists(queue), deadline);
+        CallPolicy policy = CallPolicy.retrying(fault -> isTransient(fault.code()) && exists(queue));
         try {
-            return router.call(() -> shard(queue.topic()), policy, () -> local.apply(deadline), remote);
+            return router.await(
+                    deadline,
+                    scope -> router.atLeader(
+                            scope,
+                            CallTarget.partition(queue.topic(), 0),
+                            policy,
+                            leader -> scope.supply(() -> leader.isLocal()
+                                    ? local.apply(deadline)
+                                    : remote.apply(leader.broker(), deadline))));
         } catch (FaultException e) {
             throw exists(queue) ? e : deleted(queue);
         }

@@ -8,13 +8,10 @@ import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.leader.PeerHandlers;
 import io.millrace.broker.leader.PeerTransport;
 import io.millrace.broker.leader.Retry;
-import io.millrace.broker.leader.RetryPolicy;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.common.Faults;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.time.Duration;
 import java.util.Collection;
@@ -26,7 +23,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.IntSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -265,88 +261,5 @@ public final class Router {
 
     PeerTransport peers() {
         return Objects.requireNonNull(peers);
-    }
-
-    // The methods below block, and serve the features that do not use the three operations yet.
-
-    /** Returns the policy of one call. It waits for an election, and for the end of a fence. */
-    public RetryPolicy policy(Route route, long deadlineNanos) {
-        Predicate<Fault> isFailover = failover(deadlineNanos).isRetryable();
-        return RetryPolicy.of(
-                fault -> {
-                    ClusterImage image = image();
-                    boolean mayBeFenced = fault.code() == ErrorCode.SHARD_UNAVAILABLE
-                            && image.layout().reassignmentOf(route.shard()) != null;
-                    return image.version() == route.metadataVersion() && (mayBeFenced || isFailover.test(fault));
-                },
-                deadlineNanos);
-    }
-
-    /** One attempt at another broker. */
-    public interface RemoteAttempt<T extends @Nullable Object> {
-        T run(int broker, long deadlineNanos);
-    }
-
-    /**
-     * Returns the policy that retries an operation at the next leader, also after an unknown outcome. The operation must
-     * be idempotent. A standalone broker has no next leader, and does not retry.
-     */
-    public RetryPolicy failover(long deadlineNanos) {
-        return RetryPolicy.of(fault -> peers != null && isFailover(fault.code()), deadlineNanos);
-    }
-
-    /** Calls the handler of a method on the leader of a shard. */
-    public <Q, A> A call(int shard, RetryPolicy policy, MethodDescriptor<Q, A> method, Q request) {
-        return call(
-                shard,
-                policy,
-                () -> callBroker(self, method, request, policy.deadlineNanos()),
-                (broker, deadline) -> callBroker(broker, method, request, deadline));
-    }
-
-    /**
-     * Runs an operation at the leader of a shard. All attempts run on the calling thread.
-     *
-     * @param local an attempt while this broker leads
-     * @throws FaultException the first fault that is not retryable. At the deadline it is the fault of the last attempt,
-     *     or UNKNOWN_OUTCOME if any attempt may have had an effect.
-     */
-    public <T extends @Nullable Object> T call(
-            int shard, RetryPolicy policy, Supplier<T> local, RemoteAttempt<T> remote) {
-        return call(() -> shard, policy, local, remote);
-    }
-
-    /** As the other method, for attempts that find their partition themselves. Its shard may change between them. */
-    public <T extends @Nullable Object> T call(
-            IntSupplier shards, RetryPolicy policy, Supplier<T> local, RemoteAttempt<T> remote) {
-        Retry retry = retry(shards);
-        boolean isUnknown = false;
-        while (true) {
-            int shard = shards.getAsInt();
-            int leader = peers == null ? self : leaders.broker(shard);
-            Fault fault;
-            try {
-                if (leader == LeaderTable.UNKNOWN) {
-                    throw Faults.unavailable("shard/" + shard, "The shard has no known leader.");
-                }
-                return leader == self ? local.get() : remote.run(leader, policy.attemptDeadline(clock.getAsLong()));
-            } catch (FaultException e) {
-                fault = e.fault();
-                if (!policy.isRetryable().test(fault)) {
-                    throw isUnknown && isFailover(fault.code()) ? new FaultException(unknown(fault), e) : e;
-                }
-            }
-            isUnknown |= fault.effect() == Effect.UNKNOWN;
-            boolean isSearching = leader == LeaderTable.UNKNOWN && !isUnknown;
-            long remaining = (isSearching ? policy.searchDeadlineNanos() : policy.deadlineNanos()) - clock.getAsLong();
-            if (remaining <= 0) {
-                throw (isUnknown ? unknown(fault) : fault).asException();
-            }
-            retry.await(remaining);
-        }
-    }
-
-    private static Fault unknown(Fault fault) {
-        return Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, fault.resource(), fault.message());
     }
 }

@@ -14,9 +14,11 @@ import io.millrace.error.FaultException;
 import io.millrace.internal.v1.ErasedToRequest;
 import io.millrace.internal.v1.ErasedToResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -42,11 +44,19 @@ class RouterTest {
             System::nanoTime);
 
     private int call(long deadlineNanos, long searchDeadlineNanos, IntUnaryOperator attempt) {
-        return client.call(
-                SHARD,
-                client.failover(deadlineNanos).withSearchDeadline(searchDeadlineNanos),
-                () -> attempt.applyAsInt(SELF),
-                (broker, deadline) -> attempt.applyAsInt(broker));
+        CallPolicy policy =
+                CallPolicy.FAILOVER.withSearchTimeout(Duration.ofNanos(searchDeadlineNanos - System.nanoTime()));
+        return call(client, policy, deadlineNanos, leader -> attempt.applyAsInt(leader.broker()));
+    }
+
+    private static <T> T call(Router router, CallPolicy policy, long deadlineNanos, Function<Destination, T> attempt) {
+        return router.await(
+                deadlineNanos,
+                scope -> router.atLeader(
+                        scope,
+                        CallTarget.shard(SHARD),
+                        policy,
+                        leader -> CompletableFuture.completedFuture(attempt.apply(leader))));
     }
 
     private static long in(long millis) {
@@ -122,14 +132,10 @@ class RouterTest {
         AtomicInteger attempts = new AtomicInteger();
         FaultException unavailable =
                 Fault.of(ErrorCode.SHARD_UNAVAILABLE, "", "").asException();
-        assertThatThrownBy(() -> alone.call(
-                        SHARD,
-                        alone.failover(in(50_000)),
-                        () -> {
-                            attempts.incrementAndGet();
-                            throw unavailable;
-                        },
-                        (broker, deadline) -> broker))
+        assertThatThrownBy(() -> call(alone, CallPolicy.FAILOVER, in(50_000), leader -> {
+                    attempts.incrementAndGet();
+                    throw unavailable;
+                }))
                 .isSameAs(unavailable);
         assertThat(attempts).hasValue(1);
     }
@@ -138,9 +144,8 @@ class RouterTest {
     void onlyAShortAttemptEndsBeforeTheDeadline() {
         leaders.announced(SHARD, 1, 3);
         long end = in(50_000);
-        long full = client.call(SHARD, client.failover(end), () -> 0L, (broker, deadline) -> deadline);
-        long limited =
-                client.call(SHARD, client.failover(end).withShortAttempts(), () -> 0L, (broker, deadline) -> deadline);
+        long full = call(client, CallPolicy.FAILOVER, end, Destination::deadlineNanos);
+        long limited = call(client, CallPolicy.QUICK_FAILOVER, end, Destination::deadlineNanos);
         assertThat(full).isEqualTo(end);
         assertThat(limited - in(5_000)).isNotPositive();
     }
@@ -170,11 +175,11 @@ class RouterTest {
                                 .setRaftIndex(received.getShard())
                                 .build());
         leaders.announced(SHARD, 1, SELF);
-        assertThat(client.call(SHARD, client.failover(in(50_000)), method, request)
+        assertThat(client.call(CallTarget.shard(SHARD), CallPolicy.FAILOVER, method, request, in(50_000))
                         .getRaftIndex())
                 .isEqualTo(SHARD);
         leaders.announced(SHARD, 2, 3);
-        assertThatThrownBy(() -> client.call(SHARD, client.failover(in(50_000)), method, request))
+        assertThatThrownBy(() -> client.call(CallTarget.shard(SHARD), CallPolicy.FAILOVER, method, request, in(50_000)))
                 .isInstanceOfSatisfying(
                         FaultException.class,
                         e -> assertThat(e.fault().resource()).isEqualTo("broker/3"));
