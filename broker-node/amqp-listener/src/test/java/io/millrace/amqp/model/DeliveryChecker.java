@@ -12,6 +12,7 @@ import static io.millrace.amqp.model.Invariant.REDELIVERED;
 import static io.millrace.amqp.model.Invariant.UNIQUE_ATTEMPT;
 
 import io.millrace.amqp.model.ModelMessage.State;
+import io.millrace.testing.Simulation;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -8,6 +8,7 @@ import io.millrace.amqp.state.Outstanding;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.queue.worker.Reservation;
+import io.millrace.testing.Simulation;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;

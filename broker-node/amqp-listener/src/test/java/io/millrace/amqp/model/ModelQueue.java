@@ -22,6 +22,7 @@ import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.codec.HeaderCodec;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
+import io.millrace.testing.Simulation;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.policy.PolicySet;
 import io.millrace.broker.metadata.policy.StoredPolicy;
 import io.millrace.management.PolicyDefinition;
+import io.millrace.testing.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.millrace.amqp.model;
 
-import static io.millrace.amqp.model.Simulation.MILLIS;
+import static io.millrace.testing.Simulation.MILLIS;
 
 import io.millrace.amqp.model.DeliveryChecker.Held;
 import io.millrace.amqp.queue.QueueLeader;
@@ -14,6 +14,8 @@ import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.state.queue.QueueChange.Kind;
+import io.millrace.testing.SimulatedThread;
+import io.millrace.testing.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

@@ -10,6 +10,7 @@ import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.replication.read.QueueReads;
 import io.millrace.replication.state.queue.OffsetRuns;
+import io.millrace.testing.Simulation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -19,6 +19,7 @@ import io.millrace.replication.state.queue.QueueChange.Kind;
 import io.millrace.replication.state.queue.QueueChange.Settlement;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.QueueResult;
+import io.millrace.testing.Simulation;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;

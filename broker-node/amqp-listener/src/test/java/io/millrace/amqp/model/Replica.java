@@ -1,7 +1,7 @@
 package io.millrace.amqp.model;
 
-import static io.millrace.amqp.model.Simulation.MICROS;
-import static io.millrace.amqp.model.Simulation.MILLIS;
+import static io.millrace.testing.Simulation.MICROS;
+import static io.millrace.testing.Simulation.MILLIS;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -22,6 +22,7 @@ import io.millrace.replication.write.WriteRequest;
 import io.millrace.storage.Extent;
 import io.millrace.storage.LogPosition;
 import io.millrace.storage.index.MemoryPartitionIndex;
+import io.millrace.testing.Simulation;
 import io.millrace.time.Time;
 import java.nio.ByteBuffer;
 import java.time.Instant;

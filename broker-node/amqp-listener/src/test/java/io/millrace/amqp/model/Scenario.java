@@ -1,7 +1,7 @@
 package io.millrace.amqp.model;
 
-import static io.millrace.amqp.model.Simulation.MILLIS;
-import static io.millrace.amqp.model.Simulation.SECONDS;
+import static io.millrace.testing.Simulation.MILLIS;
+import static io.millrace.testing.Simulation.SECONDS;
 
 import io.millrace.amqp.model.ModelQueue.Usage;
 import io.millrace.amqp.model.SimulatedLog.WriteFaults;
@@ -9,6 +9,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.testing.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

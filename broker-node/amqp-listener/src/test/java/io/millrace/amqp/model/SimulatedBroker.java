@@ -1,6 +1,6 @@
 package io.millrace.amqp.model;
 
-import static io.millrace.amqp.model.Simulation.MICROS;
+import static io.millrace.testing.Simulation.MICROS;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -26,6 +26,8 @@ import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.broker.rpc.queue.WorkStreams;
 import io.millrace.replication.shard.Shard;
 import io.millrace.storage.index.MemoryPartitionIndex;
+import io.millrace.testing.SimulatedThread;
+import io.millrace.testing.Simulation;
 import io.millrace.time.Time;
 import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;

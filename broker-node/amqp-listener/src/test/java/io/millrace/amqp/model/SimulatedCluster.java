@@ -1,6 +1,6 @@
 package io.millrace.amqp.model;
 
-import static io.millrace.amqp.model.Simulation.MILLIS;
+import static io.millrace.testing.Simulation.MILLIS;
 
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.cluster.LeaderTable;
@@ -15,6 +15,7 @@ import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.state.FeedMemory;
 import io.millrace.storage.index.MemoryPartitionIndex;
+import io.millrace.testing.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;

@@ -8,6 +8,8 @@ import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.common.Faults;
+import io.millrace.testing.SimulatedThread;
+import io.millrace.testing.Simulation;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;

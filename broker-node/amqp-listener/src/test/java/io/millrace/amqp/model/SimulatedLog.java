@@ -3,6 +3,7 @@ package io.millrace.amqp.model;
 import com.google.protobuf.ByteString;
 import io.millrace.storage.Extent;
 import io.millrace.storage.ShardLog;
+import io.millrace.testing.Simulation;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;

@@ -1,12 +1,14 @@
 package io.millrace.amqp.model;
 
-import static io.millrace.amqp.model.Simulation.MILLIS;
+import static io.millrace.testing.Simulation.MILLIS;
 
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.millrace.testing.SimulatedThread;
+import io.millrace.testing.Simulation;
 import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
 import java.util.ArrayDeque;

@@ -1,4 +1,4 @@
-package io.millrace.amqp.model;
+package io.millrace.testing;
 
 import java.time.Duration;
 import java.util.List;
@@ -12,21 +12,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /** A thread, or one direction of a connection: it runs tasks in order, each after a random delay. */
-final class SimulatedThread extends AbstractExecutorService implements ScheduledExecutorService {
+public final class SimulatedThread extends AbstractExecutorService implements ScheduledExecutorService {
     private final Simulation simulation;
     private final long maxDelayNanos;
     private final BooleanSupplier isAlive;
     private long lastNanos;
 
     /** @param isAlive false once the process has crashed; its tasks are then dropped */
-    SimulatedThread(Simulation simulation, long maxDelayNanos, BooleanSupplier isAlive) {
+    public SimulatedThread(Simulation simulation, long maxDelayNanos, BooleanSupplier isAlive) {
         this.simulation = simulation;
         this.maxDelayNanos = maxDelayNanos;
         this.isAlive = isAlive;
     }
 
     /** Holds back the tasks that are submitted from now on. */
-    void pause(long nanos) {
+    public void pause(long nanos) {
         lastNanos = Math.max(lastNanos, simulation.nanos() + nanos);
     }
 

@@ -1,4 +1,4 @@
-package io.millrace.amqp.model;
+package io.millrace.testing;
 
 import java.time.Instant;
 import java.util.ArrayList;
@@ -7,14 +7,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
+import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The clock, the events and the random choices of one seed. Everything runs on the calling thread. */
-final class Simulation {
-    static final long MICROS = 1_000;
-    static final long MILLIS = 1_000 * MICROS;
-    static final long SECONDS = 1_000 * MILLIS;
+/** The clock, the events and the random choices of one seed. One event runs at a time, so a seed repeats exactly. */
+public final class Simulation {
+    public static final long MICROS = 1_000;
+    public static final long MILLIS = 1_000 * MICROS;
+    public static final long SECONDS = 1_000 * MILLIS;
 
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
     private static final int MAX_EVENTS = 500_000;
@@ -25,6 +26,10 @@ final class Simulation {
     private long nanos;
     private int scheduled;
     private @Nullable String violation;
+
+    private enum Liveness {
+        PROGRESS
+    }
 
     private record Event(long nanos, int number, Runnable task) implements Comparable<Event> {
         @Override
@@ -40,32 +45,27 @@ final class Simulation {
         }
     }
 
-    Simulation(long seed) {
+    public Simulation(long seed) {
         random = new SplittableRandom(seed);
     }
 
-    long nanos() {
+    public long nanos() {
         return nanos;
     }
 
-    Instant instant() {
+    public Instant instant() {
         return START.plusNanos(nanos);
     }
 
-    void after(long delayNanos, Runnable task) {
+    public void after(long delayNanos, Runnable task) {
         events.add(new Event(nanos + Math.max(0, delayNanos), scheduled++, task));
     }
 
     /** Advances the clock, and runs the events that become due. Throws the first violation. */
-    void run(long durationNanos) {
+    public void run(long durationNanos) {
         long end = nanos + durationNanos;
         while (violation == null && !events.isEmpty() && events.element().nanos() <= end) {
-            Event next = events.remove();
-            nanos = next.nanos();
-            next.task().run();
-            if (scheduled > MAX_EVENTS) {
-                check(false, Invariant.PROGRESS, "the brokers are in a busy loop");
-            }
+            runNext();
         }
         if (violation != null) {
             throw new AssertionError(violation);
@@ -73,8 +73,26 @@ final class Simulation {
         nanos = end;
     }
 
+    /** Runs events until a future is done. Throws the first violation. */
+    public void runUntil(Future<?> future) {
+        while (violation == null && !future.isDone() && !events.isEmpty()) {
+            runNext();
+        }
+        check(future.isDone(), Liveness.PROGRESS, "an operation never ends");
+        if (violation != null) {
+            throw new AssertionError(violation);
+        }
+    }
+
+    private void runNext() {
+        Event next = events.remove();
+        nanos = next.nanos();
+        next.task().run();
+        check(scheduled <= MAX_EVENTS, Liveness.PROGRESS, "the brokers are in a busy loop");
+    }
+
     /** Runs until nothing is added to the trace for a moment. */
-    void runUntilQuiet() {
+    public void runUntilQuiet() {
         int lines;
         do {
             lines = trace.size();
@@ -82,36 +100,36 @@ final class Simulation {
         } while (trace.size() > lines);
     }
 
-    boolean chance(int percent) {
+    public boolean chance(int percent) {
         return random.nextInt(100) < percent;
     }
 
-    int below(int bound) {
+    public int below(int bound) {
         return random.nextInt(bound);
     }
 
-    long between(long least, long most) {
+    public long between(long least, long most) {
         return random.nextLong(least, most + 1);
     }
 
-    <T> T oneOf(List<T> choices) {
+    public <T> T oneOf(List<T> choices) {
         return choices.get(below(choices.size()));
     }
 
     /** Adds a line to the trace. Its words are converted to text only when the trace is read. */
-    void log(Object... words) {
+    public void log(Object... words) {
         trace.add(new Line(nanos, Arrays.asList(words)));
     }
 
     /** Records a violation. It is thrown after the current event, because the broker's code would catch it. */
-    void check(boolean holds, Invariant invariant, Object... words) {
+    public void check(boolean holds, Enum<?> invariant, Object... words) {
         if (!holds && violation == null) {
             violation = invariant + ": " + sentence(Arrays.asList(words));
             log(violation);
         }
     }
 
-    String trace() {
+    public String trace() {
         return trace.stream().map(Line::toString).collect(Collectors.joining("\n"));
     }
 
