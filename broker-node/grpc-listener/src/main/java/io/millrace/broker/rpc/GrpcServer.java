@@ -14,14 +14,19 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.config.ThisJvm;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.LimitedServerChannel;
 import io.millrace.broker.net.WriteBuffers;
 import io.millrace.broker.rpc.access.AccessService;
 import io.millrace.broker.rpc.admin.AdminService;
 import io.millrace.broker.rpc.admin.BackupService;
 import io.millrace.broker.rpc.admin.BalanceService;
+import io.millrace.broker.rpc.admin.ClusterCalls;
+import io.millrace.broker.rpc.admin.HistoryCalls;
 import io.millrace.broker.rpc.admin.MirrorService;
 import io.millrace.broker.rpc.admin.NamespaceService;
 import io.millrace.broker.rpc.admin.QuotaService;
@@ -64,6 +69,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.ToIntFunction;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -118,12 +124,26 @@ public final class GrpcServer {
         return groupCount;
     }
 
-    /** Starts the server, which listens once this returns. @throws FaultException PORT_IN_USE */
-    public static GrpcServer start(Core core, GrpcSettings settings) {
+    /**
+     * Starts the server, which listens once this returns.
+     *
+     * @param decompression decompresses requests
+     * @throws FaultException PORT_IN_USE
+     */
+    public static GrpcServer start(
+            GrpcSettings settings,
+            Core core,
+            AdminOperations admin,
+            FrontEndContext context,
+            ConnectionLimit connections,
+            Executor decompression,
+            RandomGenerator random) {
+        Forwarding forwarding = context.forwarding();
         Errors errors = new Errors(settings.brokerId());
-        Transport transport = new Transport(core.admission(), settings, core.logins()::isRequired, errors);
+        Transport transport =
+                new Transport(settings, context, core.admission(), decompression, core.logins()::isRequired, errors);
         CallSockets sockets = new CallSockets(
-                settings.sockets(),
+                context.sockets(),
                 headers -> transport.consoleKey().equals(headers.get(Transport.CONSOLE)),
                 !core.logins().isPossible());
         Gate gate = new Gate(errors, settings.brokerId(), sockets);
@@ -134,21 +154,30 @@ public final class GrpcServer {
                 shown -> isMember(core.metadata().image().brokers().get(shown.broker()), shown),
                 errors,
                 core.unready(),
-                settings.pendingLogins(),
+                context.pendingLogins(),
                 sockets);
-        Deadlines deadlines = new Deadlines(settings.requestTimeout(), settings.nanos());
+        Deadlines deadlines = new Deadlines(settings.requestTimeout(), context.nanos());
         HealthStatusManager health = new HealthStatusManager();
-        PositionService positions = new PositionService(core, settings, errors, deadlines);
-        GroupService groups = new GroupService(core, settings, errors, deadlines, gate);
-        TransactionListing transactions = new TransactionListing(core.partitions(), settings.forwarding(), deadlines);
+        PositionService positions = new PositionService(core, forwarding, errors, deadlines);
+        GroupService groups = new GroupService(core, forwarding, random, context.time(), errors, deadlines, gate);
+        TransactionListing transactions = new TransactionListing(core.partitions(), forwarding, deadlines);
         ToIntFunction<Caller> groupCount = caller -> {
             transactions.requireNone(caller);
             return groups.count(caller);
         };
+        ClusterCalls cluster = new ClusterCalls(
+                core,
+                context.health(),
+                admin.brokerChanges(),
+                settings.brokerId(),
+                settings.version(),
+                context.time(),
+                context.nanos());
+        HistoryCalls history = new HistoryCalls(admin.history(), settings.brokerId());
         NettyServerBuilder builder = transport.serverBuilder();
         // with gRPC's own threads, as for the clients in this broker
         InternalNettyServerBuilder.useNioTransport(builder);
-        Server server = builder.channelFactory(() -> serverChannel(settings))
+        Server server = builder.channelFactory(() -> serverChannel(connections, context))
                 .handshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS)
                 .callExecutor(new ByMethod(transport))
                 .withChildOption(ChannelOption.ALLOCATOR, BUFFERS)
@@ -166,21 +195,32 @@ public final class GrpcServer {
                 .intercept(callers)
                 .intercept(gate)
                 // The interceptor that is added last runs first, so the gate's errors have the request id too.
-                .intercept(new RequestId(settings.random()))
-                .addService(new ProduceService(core, settings, transport.arrays(), errors, deadlines, gate))
-                .addService(new FetchService(core, settings, errors, deadlines, gate, positions::claim))
-                .addService(new AdminService(core, settings, errors, deadlines, gate))
-                .addService(new BalanceService(settings.balanceAdmin(), errors))
+                .intercept(new RequestId(random))
+                .addService(new ProduceService(
+                        core, forwarding, context.calls(), transport.arrays(), errors, deadlines, gate))
+                .addService(new FetchService(
+                        core,
+                        forwarding,
+                        context.reads(),
+                        context.timers(),
+                        settings.maxResponseBytes(),
+                        errors,
+                        deadlines,
+                        gate,
+                        positions::claim))
+                .addService(new AdminService(core, cluster, history, context.calls(), errors, deadlines, gate))
+                .addService(new BalanceService(admin.balance(), errors))
                 .addService(new QuotaService(core.quotas(), errors))
-                .addService(new BackupService(settings.tieredStorage(), errors, gate))
-                .addService(new MirrorService(settings.mirroring(), core.metadata()::image, errors))
+                .addService(new BackupService(admin.tieredStorage(), errors, gate))
+                .addService(new MirrorService(admin.mirroring(), core.metadata()::image, errors))
                 .addService(positions)
                 .addService(groups)
-                .addService(new TransactionService(core, settings, transactions, errors, deadlines))
+                .addService(new TransactionService(core, forwarding, transactions, errors, deadlines))
                 .addService(new NamespaceService(core.namespaces(), groupCount, errors))
-                .addService(new QueueService(core, settings, errors, deadlines, gate))
-                .addService(new ExchangeService(core.management(), settings.messaging(), errors))
-                .addService(new PolicyService(core, settings.messaging(), errors))
+                .addService(new QueueService(
+                        core, forwarding, admin.messaging(), random, context.time(), errors, deadlines, gate))
+                .addService(new ExchangeService(core.management(), admin.messaging(), errors))
+                .addService(new PolicyService(core, admin.messaging(), errors))
                 .addService(new ConnectionService(core.management(), errors))
                 .addService(new BrokerService(core.management(), errors))
                 .addService(new AccessService(
@@ -200,14 +240,14 @@ public final class GrpcServer {
                             + " free port).",
                     e);
         }
-        settings.tasks().every("grpc-credentials", Duration.ofMillis(Logins.CHECK_MILLIS), callers::endInvalid);
+        context.tasks().every("grpc-credentials", Duration.ofMillis(Logins.CHECK_MILLIS), callers::endInvalid);
         return new GrpcServer(server, gate, callers, health, core, transport, groupCount);
     }
 
-    private static LimitedServerChannel serverChannel(GrpcSettings settings) {
-        return new LimitedServerChannel(settings.connections(), connection -> {
-            var unused = settings.sockets().add(connection, ClientConnection.GRPC);
-            settings.pendingLogins().add(connection);
+    private static LimitedServerChannel serverChannel(ConnectionLimit connections, FrontEndContext context) {
+        return new LimitedServerChannel(connections, connection -> {
+            var unused = context.sockets().add(connection, ClientConnection.GRPC);
+            context.pendingLogins().add(connection);
         });
     }
 

@@ -15,7 +15,6 @@ import io.millrace.broker.group.GroupWatch;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.login.AdminToken;
 import io.millrace.broker.manage.Definitions;
-import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.Formats;
@@ -29,8 +28,8 @@ import io.millrace.broker.ops.History;
 import io.millrace.broker.ops.Readiness;
 import io.millrace.broker.ops.StopCheck;
 import io.millrace.broker.periodic.PeriodicTasks;
-import io.millrace.broker.process.Environment;
 import io.millrace.broker.queue.admin.QueueSizes;
+import io.millrace.broker.rpc.AdminOperations;
 import io.millrace.broker.rpc.GrpcServer;
 import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.kafka.KafkaListener;
@@ -68,7 +67,9 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
         BrokerConfig config = Security.resolved(host.config(), host.tls().level());
         FrontEndContext context = context(host, built, active, declared, isEmbedded);
         AmqpListener amqp = host.parts().add("AMQP listener", new AmqpListener(config, core, context));
-        GrpcServer grpc = startGrpc(host, built, active, balance, tiered, mirroring, amqp.messaging(), history);
+        AdminOperations admin = new AdminOperations(
+                balance.brokerChanges(), balance.admin(), tiered, mirroring, amqp.messaging(), history);
+        GrpcServer grpc = startGrpc(host, core, admin, context);
         core.logins()
                 .writeLocal(
                         host.directory().root(),
@@ -131,53 +132,29 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 : null;
     }
 
-    private static GrpcServer startGrpc(
-            Host host,
-            CoreParts built,
-            ClusterRole.Active active,
-            BalanceParts balance,
-            TieredStorage tiered,
-            Mirroring mirroring,
-            Messaging messaging,
-            History history) {
+    private static GrpcServer startGrpc(Host host, Core core, AdminOperations admin, FrontEndContext context) {
         BrokerConfig config = host.config();
         BrokerConfig.Limits limits = config.limits();
-        Environment environment = host.environment();
+        GrpcSettings settings = new GrpcSettings(
+                new InetSocketAddress(config.listen().host(), config.listen().port()),
+                host.brokerId(),
+                BuildVersion.text(),
+                // Other brokers forward AMQP messages through this port.
+                context.forwarding() == null ? limits.maxBatchBytes() : limits.maxAmqpBatchBytes(),
+                limits.maxResponseBytes(),
+                limits.bytesInFlight() / 4,
+                limits.maxCallsPerConnection(),
+                config.defaults().requestTimeout(),
+                limits.stallTime());
         ConnectionLimit connections = host.connectionLimit("gRPC");
         GrpcServer grpc = GrpcServer.start(
-                built.core(),
-                new GrpcSettings(
-                        new InetSocketAddress(
-                                config.listen().host(), config.listen().port()),
-                        host.tls().grpc(),
-                        connections,
-                        host.pendingLogins(),
-                        host.sockets(),
-                        active.forwarding(),
-                        host.brokerId(),
-                        BuildVersion.text(),
-                        // Other brokers forward AMQP messages through this port.
-                        active.forwarding() == null ? limits.maxBatchBytes() : limits.maxAmqpBatchBytes(),
-                        limits.maxResponseBytes(),
-                        limits.bytesInFlight() / 4,
-                        limits.maxCallsPerConnection(),
-                        config.defaults().requestTimeout(),
-                        limits.stallTime(),
-                        environment.nanos(),
-                        environment.time(),
-                        environment.random(),
-                        active.health(),
-                        balance.brokerChanges(),
-                        balance.admin(),
-                        tiered,
-                        mirroring,
-                        messaging,
-                        history,
-                        built.calls(),
-                        built.readers(),
-                        host.parts().pool("admissions", ADMISSION_THREADS),
-                        built.timers(),
-                        built.tasks()));
+                settings,
+                core,
+                admin,
+                context,
+                connections,
+                host.parts().pool("admissions", ADMISSION_THREADS),
+                host.environment().random());
         host.parts().onStop("grpc", () -> grpc.stop(config.stopGrace()));
         BrokerMetrics.clients(host.metrics(), grpc, connections, host.connectionBudget());
         return grpc;

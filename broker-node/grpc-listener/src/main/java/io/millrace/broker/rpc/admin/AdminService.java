@@ -7,18 +7,12 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.admin.BrokerChanges;
-import io.millrace.broker.admin.Finalization;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.LeaderTable.Leader;
-import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.core.LeaderWait;
-import io.millrace.broker.metadata.image.BrokerEntry;
-import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Placement;
-import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.replica.MetadataShard;
@@ -26,19 +20,11 @@ import io.millrace.broker.metadata.routing.Bounds;
 import io.millrace.broker.metadata.routing.Numbers;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.topic.Topics;
-import io.millrace.broker.ops.BrokerStatus;
-import io.millrace.broker.ops.ClusterHealth;
-import io.millrace.broker.ops.History;
-import io.millrace.broker.ops.LossTolerance;
-import io.millrace.broker.ops.ReplicaState;
-import io.millrace.broker.ops.StopCheck;
-import io.millrace.broker.placement.Move;
 import io.millrace.broker.rpc.call.AnswerMemory;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
-import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -49,7 +35,6 @@ import io.millrace.v1.AddPartitionsResponse;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.AlterTopicConfigRequest;
 import io.millrace.v1.AlterTopicConfigResponse;
-import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.CanStopBrokerRequest;
 import io.millrace.v1.CanStopBrokerResponse;
 import io.millrace.v1.ChangeBrokerRequest;
@@ -62,12 +47,10 @@ import io.millrace.v1.DescribeClusterRequest;
 import io.millrace.v1.DescribeClusterResponse;
 import io.millrace.v1.DescribeTopicRequest;
 import io.millrace.v1.DescribeTopicResponse;
-import io.millrace.v1.Endpoint;
 import io.millrace.v1.EraseRecordsRequest;
 import io.millrace.v1.EraseRecordsResponse;
 import io.millrace.v1.FinalizeFormatsRequest;
 import io.millrace.v1.FinalizeFormatsResponse;
-import io.millrace.v1.HistorySeries;
 import io.millrace.v1.ListTopicsRequest;
 import io.millrace.v1.ListTopicsResponse;
 import io.millrace.v1.MirrorTopic;
@@ -75,26 +58,21 @@ import io.millrace.v1.PartitionDescription;
 import io.millrace.v1.PartitionRetention;
 import io.millrace.v1.ReadHistoryRequest;
 import io.millrace.v1.ReadHistoryResponse;
-import io.millrace.v1.ReplicaDescription;
 import io.millrace.v1.SetReplicationRequest;
 import io.millrace.v1.SetReplicationResponse;
 import io.millrace.v1.SetTopicReadOnlyRequest;
 import io.millrace.v1.SetTopicReadOnlyResponse;
-import io.millrace.v1.ShardDescription;
-import io.millrace.v1.ShardMove;
 import io.millrace.v1.TopicDescription;
 import io.millrace.v1.TrimTopicRequest;
 import io.millrace.v1.TrimTopicResponse;
 import io.millrace.v1.VerifyReplicasRequest;
 import io.millrace.v1.VerifyReplicasResponse;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -104,7 +82,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     private static final Duration BOUNDS_PATIENCE = Duration.ofSeconds(2);
 
     /** Maximum length of a list of settings or figures. Far fewer of them exist. */
-    private static final int MAX_KEYS = 1_000;
+    static final int MAX_KEYS = 1_000;
 
     /** Maximum length of a list of partitions, topics, groups or queues. */
     static final int MAX_ITEMS = 100_000;
@@ -118,28 +96,31 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     private final Topics topics;
     private final Errors errors;
     private final Deadlines deadlines;
-    private final ClusterHealth health;
     private final VerifyCalls verifyCalls;
     private final EraseCalls eraseCalls;
-    private final BrokerChanges brokerChanges;
-    private final GrpcSettings settings;
-    private final Finalization finalization;
+    private final ClusterCalls cluster;
+    private final HistoryCalls history;
     private final LeaderWait leaderWait;
 
-    public AdminService(Core core, GrpcSettings settings, Errors errors, Deadlines deadlines, Gate gate) {
+    public AdminService(
+            Core core,
+            ClusterCalls cluster,
+            HistoryCalls history,
+            Executor blocking,
+            Errors errors,
+            Deadlines deadlines,
+            Gate gate) {
         this.metadata = core.metadata();
         this.partitions = core.partitions();
         this.topics = core.topics();
-        this.settings = settings;
+        this.cluster = cluster;
+        this.history = history;
         this.errors = errors;
         this.deadlines = deadlines;
-        this.health = settings.health();
         this.verifyCalls = new VerifyCalls(core.verification(), partitions, errors, gate);
         this.eraseCalls = new EraseCalls(core.erasures(), partitions, errors, gate);
-        this.brokerChanges = settings.brokerChanges();
-        this.leaderWait = new LeaderWait(
-                partitions, settings.blocking(), settings.requestTimeout().toMillis());
-        this.finalization = new Finalization(metadata, health);
+        this.leaderWait =
+                new LeaderWait(partitions, blocking, deadlines.standard().toMillis());
     }
 
     @Override
@@ -382,91 +363,17 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
     @Override
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            ClusterImage image = metadata.image();
-            DescribeClusterResponse.Builder response = DescribeClusterResponse.newBuilder()
-                    .setVersion(settings.version())
-                    .setProtocol(Gate.PROTOCOL);
-            if (image.clusterId() != null) {
-                response.setClusterId(IdBytes.of(image.clusterId()));
-            }
-            ClusterHealth.View view = request.getWithHealth() ? health.look() : health.glance();
-            image.brokers().values().forEach(broker -> response.addBrokers(description(broker, view)));
-            if (Callers.current().may(Operation.DESCRIBE, Resource.CLUSTER)) {
-                // A shard that is being created may have no leader, which clients would report as an outage.
-                image.shards().values().stream()
-                        .filter(shard -> shard.state() != ShardEntry.State.CREATING)
-                        .forEach(shard -> response.addShards(description(shard, view)));
-                view.problems()
-                        .forEach(problem ->
-                                response.addProblems(problem.message()).addProblemDetails(problem.encode()));
-                view.moves().forEach(move -> response.addMoves(description(move)));
-                if (request.getWithHealth()) {
-                    response.setTolerance(LossTolerance.of(image, view).encode());
-                }
-            }
-            return response.setFormats(image.formats())
-                    .setNowMillis(settings.wallClock().millis())
-                    .build();
-        });
+        Unary.answer(responses, errors, () -> cluster.describe(request));
     }
 
     @Override
     public void canStopBroker(CanStopBrokerRequest request, StreamObserver<CanStopBrokerResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            Callers.current().require(Operation.DESCRIBE, Resource.CLUSTER);
-            return StopCheck.of(partitions, health, settings.nanos())
-                    .check(request.getBroker())
-                    .encode();
-        });
-    }
-
-    /** Whether the caller may describe the topic, group or queue of a series. */
-    private static boolean sees(Caller caller, History.Name name) {
-        String kind = name.figure().substring(0, Math.max(0, name.figure().indexOf('.')));
-        return !name.of().name().isEmpty()
-                && switch (kind) {
-                    case "topic" ->
-                        caller.may(Operation.DESCRIBE, Resource.topic(name.of().name()));
-                    case "group" ->
-                        caller.may(Operation.DESCRIBE, Resource.group(name.of().name()));
-                    case "queue" ->
-                        caller.may(Operation.DESCRIBE, Resource.queue(name.of().name()));
-                    default -> false;
-                };
+        Unary.answer(responses, errors, () -> cluster.canStop(request));
     }
 
     @Override
     public void readHistory(ReadHistoryRequest request, StreamObserver<ReadHistoryResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            requireAtMost(MAX_KEYS, request.getFiguresCount(), "figures", "");
-            requireAtMost(MAX_ITEMS, request.getOfCount(), "of", "");
-            // Set.copyOf takes quadratic time for names with the same hash code.
-            Set<String> figures = new HashSet<>(request.getFiguresList());
-            Set<String> of = new HashSet<>(request.getOfList());
-            Caller caller = Callers.current();
-            boolean seesAll = caller.may(Operation.MONITOR, Resource.CLUSTER);
-            History.Look look = settings.history()
-                    .look(
-                            caller,
-                            name -> (seesAll || sees(caller, name))
-                                    && (figures.isEmpty() || figures.contains(name.figure()))
-                                    && (of.isEmpty() || of.contains(name.of().name())),
-                            request.getSamples());
-            ReadHistoryResponse.Builder response = ReadHistoryResponse.newBuilder()
-                    .setBroker(settings.brokerId())
-                    .setNewestMillis(look.newestMillis())
-                    .setStepMillis((int) History.STEP.toMillis());
-            for (History.Series series : look.series()) {
-                HistorySeries.Builder one = response.addSeriesBuilder()
-                        .setFigure(series.name().figure())
-                        .setOf(series.name().of().name());
-                for (double value : series.values()) {
-                    one.addValues(value);
-                }
-            }
-            return response.build();
-        });
+        Unary.answer(responses, errors, () -> history.read(request));
     }
 
     @Override
@@ -481,123 +388,16 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
     @Override
     public void changeBroker(ChangeBrokerRequest request, StreamObserver<ChangeBrokerResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            List<Move> moves = change(request);
-            ChangeBrokerResponse.Builder response = ChangeBrokerResponse.newBuilder();
-            moves.forEach(move -> response.addMoves(description(move)));
-            return response.build();
-        });
+        Unary.answer(responses, errors, () -> cluster.changeBroker(request));
     }
 
     @Override
     public void setReplication(SetReplicationRequest request, StreamObserver<SetReplicationResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            SetReplicationResponse.Builder response = SetReplicationResponse.newBuilder();
-            brokerChanges
-                    .setReplication(Callers.current(), request.getReplication())
-                    .forEach(move -> response.addMoves(description(move)));
-            return response.build();
-        });
+        Unary.answer(responses, errors, () -> cluster.setReplication(request));
     }
 
     @Override
     public void finalizeFormats(FinalizeFormatsRequest request, StreamObserver<FinalizeFormatsResponse> responses) {
-        Unary.answer(
-                responses,
-                errors,
-                () -> FinalizeFormatsResponse.newBuilder()
-                        .setFormats(finalization.finish(Callers.current()))
-                        .build());
-    }
-
-    private List<Move> change(ChangeBrokerRequest request) {
-        int broker = request.getBroker();
-        return switch (request.getChange()) {
-            case ADD -> brokerChanges.add(Callers.current(), broker);
-            case DRAIN -> brokerChanges.drain(Callers.current(), broker);
-            case REPLACE -> brokerChanges.replace(Callers.current(), broker, request.getSuccessor());
-            case REMOVE -> {
-                brokerChanges.remove(Callers.current(), broker);
-                yield List.of();
-            }
-            case REVOKE_CERTIFICATES -> {
-                brokerChanges.revokeCertificates(Callers.current(), broker, request.getCertificatesSinceMillis());
-                yield List.of();
-            }
-            case BROKER_CHANGE_UNSPECIFIED, UNRECOGNIZED ->
-                throw Faults.invalid(
-                        "broker/" + broker,
-                        "Unknown value " + request.getChangeValue() + " in the field change. Upgrade this broker.");
-        };
-    }
-
-    private static ShardMove description(Move move) {
-        return ShardMove.newBuilder()
-                .setShard(move.shard())
-                .addAllFrom(new TreeSet<>(move.from()))
-                .addAllTo(new TreeSet<>(move.to()))
-                .setState(move.state())
-                .setWaits(move.waits())
-                .build();
-    }
-
-    private static BrokerDescription description(BrokerEntry broker, ClusterHealth.View view) {
-        BrokerDescription.Builder description = BrokerDescription.newBuilder()
-                .setId(broker.id())
-                .setRack(broker.rack())
-                .setState(broker.state().name().toLowerCase(Locale.ROOT))
-                .setReachable(view.reachable().contains(broker.id()))
-                .setSecurity(
-                        switch (broker.security()) {
-                            case OPEN -> "off";
-                            case BROKERS -> "brokers";
-                            case ALL -> "on";
-                        });
-        BrokerEntry.Listener client = broker.client();
-        if (client != null) {
-            description.setEndpoint(Endpoint.newBuilder().setHost(client.host()).setPort(client.port()));
-        }
-        broker.listeners().stream()
-                .filter(one -> one.protocol().equals("kafka"))
-                .forEach(one -> description.addKafkaEndpoints(
-                        Endpoint.newBuilder().setHost(one.host()).setPort(one.port())));
-        Peer peer = broker.peer();
-        if (peer != null) {
-            description
-                    .setClusterPort(peer.clusterPort())
-                    .setRaftPort(peer.raftPort())
-                    .setPayloadPort(peer.payloadPort());
-        }
-        BrokerStatus status = view.brokers().get(broker.id());
-        if (status != null) {
-            description
-                    .setVersion(status.build().version())
-                    .setFormats(status.build().formats());
-        }
-        return description.build();
-    }
-
-    private ShardDescription description(ShardEntry entry, ClusterHealth.View view) {
-        Leader leader = partitions.leader(entry.id());
-        ShardDescription.Builder description = ShardDescription.newBuilder()
-                .setId(entry.id())
-                .setKind(entry.kind().name().toLowerCase(Locale.ROOT))
-                .setLeader(view.leader(entry.id(), leader.broker()))
-                .setTerm(leader.term())
-                .setAppliedIndex(view.appliedIndex(entry.id(), leader.broker(), settings.brokerId()));
-        for (int broker : entry.replicas()) {
-            ReplicaState replica = view.replica(entry.id(), broker);
-            ReplicaDescription.Builder one =
-                    ReplicaDescription.newBuilder().setBroker(broker).setAppliedIndex(-1);
-            if (replica != null) {
-                one.setAppliedIndex(replica.appliedIndex())
-                        .setLag(Math.max(0, description.getAppliedIndex() - replica.appliedIndex()))
-                        .setProblem(replica.quarantined());
-            } else if (view.isComplete()) {
-                one.setProblem("does not answer");
-            }
-            description.addReplicas(one);
-        }
-        return description.build();
+        Unary.answer(responses, errors, cluster::finalizeFormats);
     }
 }

@@ -18,7 +18,6 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
-import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.transport.Transport;
@@ -37,6 +36,8 @@ import io.millrace.v1.SearchResponse;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
 import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -46,7 +47,10 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private static final int MAX_FILTERS = 1_000;
 
     private final Core core;
-    private final GrpcSettings settings;
+    private final @Nullable Forwarding forwarding;
+    private final Executor readers;
+    private final ScheduledExecutorService timers;
+    private final int maxResponseBytes;
     private final Errors errors;
     private final Deadlines deadlines;
     private final Gate gate;
@@ -55,13 +59,19 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     /** @param claims claims partitions for the call that runs on its thread */
     public FetchService(
             Core core,
-            GrpcSettings settings,
+            @Nullable Forwarding forwarding,
+            Executor readers,
+            ScheduledExecutorService timers,
+            int maxResponseBytes,
             Errors errors,
             Deadlines deadlines,
             Gate gate,
             Function<ClaimRequest, ClaimResponse> claims) {
         this.core = core;
-        this.settings = settings;
+        this.forwarding = forwarding;
+        this.readers = readers;
+        this.timers = timers;
+        this.maxResponseBytes = maxResponseBytes;
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
@@ -80,24 +90,24 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private Function<FetchRequest, BudgetedRead> reads(@Nullable Forwarding others) {
         Caller caller = Callers.current();
         ClientFetches fetches =
-                new ClientFetches(core.fetches(), core.admission(), Transport.loopOfCurrentCall(settings.readers()));
+                new ClientFetches(core.fetches(), core.admission(), Transport.loopOfCurrentCall(readers));
         Context.current().addListener(ended -> fetches.close(), Runnable::run);
         Readings readings = new Readings(
                 fetches,
                 core.fetches().stats(),
                 others == null ? errors : errors.withoutLeaders(), // the client cannot reach the leaders
-                settings.readers(),
-                settings.maxResponseBytes(),
+                readers,
+                maxResponseBytes,
                 Context.current(),
                 others);
         Throttle throttle = Callers.tenant().newReadThrottle();
         Context.current().addListener(ended -> throttle.release(), Runnable::run);
-        return request -> new BudgetedRead(request, readings, core.admission(), caller, throttle, settings.nanos());
+        return request -> new BudgetedRead(request, readings, core.admission(), caller, throttle, deadlines.nanos());
     }
 
     /** Returns what forwards requests of the current call; null: its client connects to the leaders. */
     private @Nullable Forwarding others() {
-        return ForwardMark.isOnCurrentCall() ? settings.forwarding() : null;
+        return ForwardMark.isOnCurrentCall() ? forwarding : null;
     }
 
     @Override
@@ -123,9 +133,8 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         try {
             Callers.current().requireTopic(Operation.READ, request.getTopic());
             Topic topic = core.partitions().topic(Callers.current(), request.getTopic());
-            Forwarding others = settings.forwarding();
-            SubscribeStart offsets = new SubscribeStart(queries -> listOffsets(queries, others), start.claims());
-            stream(new RecordSearch(request, SearchPlan.of(topic, request, offsets), deadlines), others, responses);
+            SubscribeStart offsets = new SubscribeStart(queries -> listOffsets(queries, forwarding), start.claims());
+            stream(new RecordSearch(request, SearchPlan.of(topic, request, offsets), deadlines), forwarding, responses);
         } catch (RuntimeException e) {
             responses.onError(errors.exception(e));
         }
@@ -134,13 +143,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private <R extends MessageLite> void stream(
             StreamedRead<R> read, @Nullable Forwarding others, StreamObserver<R> responses) {
         new SubscribeStream<>(
-                        read,
-                        reads(others),
-                        settings.timers(),
-                        settings.readers(),
-                        errors,
-                        gate,
-                        (ServerCallStreamObserver<R>) responses)
+                        read, reads(others), timers, readers, errors, gate, (ServerCallStreamObserver<R>) responses)
                 .begin();
     }
 

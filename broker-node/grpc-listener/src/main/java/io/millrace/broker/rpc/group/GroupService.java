@@ -27,7 +27,6 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
-import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.common.Faults;
 import io.millrace.error.Fault;
@@ -61,6 +60,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for groups. It only translates between messages and the core. */
@@ -74,15 +74,22 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     private final Gate gate;
     private final InstantSource wallClock;
 
-    public GroupService(Core core, GrpcSettings settings, Errors errors, Deadlines deadlines, Gate gate) {
+    public GroupService(
+            Core core,
+            @Nullable Forwarding forwarding,
+            RandomGenerator random,
+            InstantSource wallClock,
+            Errors errors,
+            Deadlines deadlines,
+            Gate gate) {
         this.groups = core.groups();
         this.partitions = core.partitions();
-        this.forwarding = settings.forwarding();
-        this.wire = new GroupWire(partitions, settings.random());
+        this.forwarding = forwarding;
+        this.wire = new GroupWire(partitions, random);
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
-        this.wallClock = settings.wallClock();
+        this.wallClock = wallClock;
     }
 
     @Override

@@ -14,7 +14,6 @@ import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
-import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.call.WireBytes;
@@ -46,10 +45,10 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
     private final Errors errors;
     private final Deadlines deadlines;
 
-    public PositionService(Core core, GrpcSettings settings, Errors errors, Deadlines deadlines) {
+    public PositionService(Core core, @Nullable Forwarding forwarding, Errors errors, Deadlines deadlines) {
         this.positions = core.groups().positions();
         this.partitions = core.partitions();
-        this.forwarding = settings.forwarding();
+        this.forwarding = forwarding;
         this.errors = errors;
         this.deadlines = deadlines;
     }

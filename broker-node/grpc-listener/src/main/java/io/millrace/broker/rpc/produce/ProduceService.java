@@ -12,7 +12,6 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
-import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.protocol.MessageArrays;
 import io.millrace.v1.OpenProducerRequest;
@@ -22,6 +21,7 @@ import io.millrace.v1.ProduceResponse;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.PublishRequest;
 import io.millrace.v1.PublishResponse;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for appends. It only translates between messages and the core. */
@@ -39,11 +39,17 @@ public final class ProduceService extends ProduceServiceGrpc.ProduceServiceImplB
     private final MessageArrays arrays;
 
     public ProduceService(
-            Core core, GrpcSettings settings, MessageArrays arrays, Errors errors, Deadlines deadlines, Gate gate) {
+            Core core,
+            @Nullable Forwarding forwarding,
+            Executor blocking,
+            MessageArrays arrays,
+            Errors errors,
+            Deadlines deadlines,
+            Gate gate) {
         this.appends = core.appends();
-        this.forwarding = settings.forwarding();
-        this.publishing = new Publishing(
-                core.plainRecords(), core.jointRecords(), forwarding, errors, deadlines, settings.blocking());
+        this.forwarding = forwarding;
+        this.publishing =
+                new Publishing(core.plainRecords(), core.jointRecords(), forwarding, errors, deadlines, blocking);
         this.producerIds = core.producerIds();
         this.arrays = arrays;
         this.errors = errors;

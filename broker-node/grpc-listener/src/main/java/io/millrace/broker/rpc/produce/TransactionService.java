@@ -13,7 +13,6 @@ import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
-import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.broker.transaction.NativeTransactions;
@@ -53,13 +52,17 @@ public final class TransactionService extends TransactionServiceGrpc.Transaction
     private final Deadlines deadlines;
 
     public TransactionService(
-            Core core, GrpcSettings settings, TransactionListing listing, Errors errors, Deadlines deadlines) {
+            Core core,
+            @Nullable Forwarding forwarding,
+            TransactionListing listing,
+            Errors errors,
+            Deadlines deadlines) {
         this.partitions = core.partitions();
         this.coordinator = core.transactions();
         this.transactions = core.nativeTransactions();
         this.inspector = new TransactionInspector(partitions);
         this.admission = core.admission();
-        this.forwarding = settings.forwarding();
+        this.forwarding = forwarding;
         this.listing = listing;
         this.errors = errors;
         this.deadlines = deadlines;

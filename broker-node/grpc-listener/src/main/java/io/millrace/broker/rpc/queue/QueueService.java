@@ -8,6 +8,7 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -32,7 +33,6 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
-import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.common.Faults;
@@ -98,17 +98,25 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     private final RandomGenerator random;
     private final InstantSource wallClock;
 
-    public QueueService(Core core, GrpcSettings settings, Errors errors, Deadlines deadlines, Gate gate) {
+    public QueueService(
+            Core core,
+            @Nullable Forwarding forwarding,
+            Messaging messaging,
+            RandomGenerator random,
+            InstantSource wallClock,
+            Errors errors,
+            Deadlines deadlines,
+            Gate gate) {
         this.queues = core.queues();
         this.partitions = core.partitions();
-        this.forwarding = settings.forwarding();
+        this.forwarding = forwarding;
         this.remote = new RemotePartitions(partitions, forwarding, deadlines, errors);
-        this.resolver = new DeadMessageResolver(queues, settings.messaging()::restore);
+        this.resolver = new DeadMessageResolver(queues, messaging::restore);
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
-        this.random = settings.random();
-        this.wallClock = settings.wallClock();
+        this.random = random;
+        this.wallClock = wallClock;
     }
 
     private QueueAdmin admin() {

@@ -15,6 +15,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.buffer.ConnectionBuffers;
+import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.rpc.call.AnswerMemory;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
@@ -62,6 +63,7 @@ public final class Transport implements ServerInterceptor {
     final LongAdder arrivingBytes = new LongAdder();
 
     private final GrpcSettings settings;
+    private final FrontEndContext frontEnd;
     private final Limits limits;
     private final BooleanSupplier isLoginRequired;
     private final Errors errors;
@@ -74,14 +76,21 @@ public final class Transport implements ServerInterceptor {
     /** @param maxParsedBytes see {@link ParsedSize} */
     record Limits(int maxMessageBytes, long maxParsedBytes) {}
 
-    public Transport(Admission admission, GrpcSettings settings, BooleanSupplier isLoginRequired, Errors errors) {
+    public Transport(
+            GrpcSettings settings,
+            FrontEndContext frontEnd,
+            Admission admission,
+            Executor decompression,
+            BooleanSupplier isLoginRequired,
+            Errors errors) {
         this.admission = admission;
         this.settings = settings;
+        this.frontEnd = frontEnd;
         this.isLoginRequired = isLoginRequired;
         this.errors = errors;
-        this.decompression = settings.admissions();
+        this.decompression = decompression;
         this.limits = new Limits(settings.maxBatchBytes() + MESSAGE_OVERHEAD_BYTES, ParsedSize.limitBytes(admission));
-        this.threads = new FairExecutor(settings.blocking(), MAX_RUNNING_TASKS);
+        this.threads = new FairExecutor(frontEnd.calls(), MAX_RUNNING_TASKS);
         long heapBytes = Runtime.getRuntime().maxMemory(); // direct memory has the same limit
         this.calls = buffers(heapBytes / 16, 2 * Admission.SMALL_BYTES);
         this.requests = buffers(heapBytes / 16, StreamWindow.INITIAL_BYTES + Admission.SMALL_BYTES);
@@ -92,7 +101,7 @@ public final class Transport implements ServerInterceptor {
     }
 
     private ConnectionBuffers buffers(long limitBytes, long allowanceBytes) {
-        return new ConnectionBuffers(limitBytes, allowanceBytes, settings.stallTime(), settings.nanos());
+        return new ConnectionBuffers(limitBytes, allowanceBytes, settings.stallTime(), frontEnd.nanos());
     }
 
     /**
@@ -100,7 +109,8 @@ public final class Transport implements ServerInterceptor {
      * must run after {@link Callers}.
      */
     public NettyServerBuilder serverBuilder() {
-        return NettyServerBuilder.forAddress(settings.address(), withRequestFrames(settings.credentials()))
+        return NettyServerBuilder.forAddress(
+                        settings.address(), withRequestFrames(frontEnd.tls().grpc()))
                 .maxInboundMetadataSize(METADATA_BYTES)
                 .flowControlWindow(StreamWindow.INITIAL_BYTES)
                 .executor(task -> executorOfCurrentCall().execute(task))
@@ -161,7 +171,7 @@ public final class Transport implements ServerInterceptor {
     /** Returns the pool for blocking calls, on which the connection of the current call takes turns with the others. */
     public Executor executorOfCurrentCall() {
         InboundStream stream = STREAM.get();
-        return stream == null ? settings.blocking() : stream.accounts().executor();
+        return stream == null ? frontEnd.calls() : stream.accounts().executor();
     }
 
     @Override
@@ -170,7 +180,7 @@ public final class Transport implements ServerInterceptor {
         InboundStream stream = Objects.requireNonNull(STREAM.get());
         Caller caller = Callers.current();
         boolean lacksLogin = isLoginRequired.getAsBoolean() && caller.user().isEmpty();
-        boolean mayForward = settings.forwarding() != null && ForwardMark.isOnCurrentCall();
+        boolean mayForward = frontEnd.forwarding() != null && ForwardMark.isOnCurrentCall();
         RequestRules rules = RequestRules.of(call.getMethodDescriptor(), lacksLogin, limits);
         return new AnswerMemory<>(call, stream.accounts().answers(), answers.limitBytes(), errors)
                 .start(
