@@ -6,19 +6,20 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.internal.v1.BackupStatus;
 import io.millrace.internal.v1.ManageBackupRequest.Action;
+import io.millrace.tiered.admin.BackupMessages;
 import io.millrace.tiered.admin.StoreInspection;
 import io.millrace.tiered.backup.BackupCommands;
 import io.millrace.tiered.backup.StoreRegistration;
 import io.millrace.tiered.read.ClusterOffloads;
 import io.millrace.tiered.repository.Repositories;
-import io.millrace.tiered.restore.RestorePlan;
-import io.millrace.tiered.restore.RestoreProgress;
 import io.millrace.tiered.restore.RestoreRequest;
 import io.millrace.tiered.restore.Restores;
 import io.millrace.tiered.restore.Verifications;
+import io.millrace.v1.BackupStatus;
 import io.millrace.v1.OffloadStatus;
+import io.millrace.v1.RestoreStatus;
+import io.millrace.v1.RestoreSummary;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
@@ -61,7 +62,8 @@ public final class TieredStorage {
         OffloadStatus offload = offloads.status();
         BackupStatus.Builder status = parts == null
                 ? BackupStatus.newBuilder().setError(offloads.needForStore(offload))
-                : parts.commands().status().toBuilder();
+                : BackupMessages.status(parts.commands().status());
+        restoreProgress(caller).ifPresent(status::setRestore);
         return status.setOffload(offload).build();
     }
 
@@ -81,12 +83,13 @@ public final class TieredStorage {
     }
 
     private BackupStatus run(Caller caller, Action action) {
-        return change(caller, action.name().toLowerCase(Locale.ROOT)).get(() -> {
-            parts().registration().register(); // the cluster may just have been finalized
-            return parts().commands().run(action).toBuilder()
-                    .setOffload(offloads.status())
-                    .build();
-        });
+        BackupStatus.Builder status = change(caller, action.name().toLowerCase(Locale.ROOT))
+                .get(() -> {
+                    parts().registration().register(); // the cluster may just have been finalized
+                    return BackupMessages.status(parts().commands().run(action)).setOffload(offloads.status());
+                });
+        restoreProgress(caller).ifPresent(status::setRestore);
+        return status.build();
     }
 
     /** Returns what lists and tests the object store. */
@@ -96,20 +99,21 @@ public final class TieredStorage {
     }
 
     /** See {@link Verifications#verify}. */
-    public RestorePlan verify(Caller caller, String repository, @Nullable Instant at, Verifications.Listener listener) {
+    public RestoreSummary verify(
+            Caller caller, String repository, @Nullable Instant at, Verifications.Listener listener) {
         requireAdministrator(caller);
         long written = parts().commands().status().getNewest().getNumber();
         return parts().verifications().verify(repository, at, written, listener);
     }
 
     /** See {@link Restores#plan}. */
-    public RestorePlan planRestore(Caller caller, RestoreRequest request) {
+    public RestoreSummary planRestore(Caller caller, RestoreRequest request) {
         requireAdministrator(caller);
         return parts().restores().plan(request);
     }
 
     /** See {@link Restores#start}. */
-    public RestorePlan startRestore(Caller caller, RestoreRequest request) {
+    public RestoreSummary startRestore(Caller caller, RestoreRequest request) {
         return change(caller, "restore " + request.options())
                 .get(() -> parts().restores().start(request));
     }
@@ -119,7 +123,7 @@ public final class TieredStorage {
     }
 
     /** Returns the state of the latest restore, by this broker's metadata; empty if there was none. */
-    public Optional<RestoreProgress> restoreProgress(Caller caller) {
+    public Optional<RestoreStatus> restoreProgress(Caller caller) {
         caller.require(Operation.MONITOR, Resource.CLUSTER);
         return parts == null ? Optional.empty() : parts.restores().progress();
     }

@@ -11,7 +11,6 @@ import com.google.protobuf.ByteString;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.error.FaultException;
-import io.millrace.internal.v1.BackupStatus;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.fixture.FaultyStore.Operation;
 import io.millrace.objects.format.Lock;
@@ -19,9 +18,11 @@ import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
 import io.millrace.testing.FullStage;
+import io.millrace.v1.BackupStatus;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.DeleteTopicRequest;
 import io.millrace.v1.EraseRecordsRequest;
+import io.millrace.v1.RepositoryLock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -104,7 +105,7 @@ final class BackupCleanupTest {
             BackupStatus pruned = prune(broker);
 
             assertThat(pruned.getOldest()).isEqualTo(pruned.getNewest());
-            assertThat(pruned.getLocksList()).map(BackupStatus.Lock::getKey).containsExactly(repository.lockKey(lock));
+            assertThat(pruned.getLocksList()).map(RepositoryLock::getKey).containsExactly(repository.lockKey(lock));
             assertThat(store.hasInPacks(repository.id(), "locked-record")).isTrue();
             assertThat(store.hasInPacks(repository.id(), "orphaned-record")).isFalse();
 
@@ -186,13 +187,13 @@ final class BackupCleanupTest {
                             .setKey(ByteString.copyFromUtf8("forgotten"))
                             .build())
                     .forEachRemaining(event -> {});
-            assertThat(status(broker).getErasuresList()).hasSize(1);
+            assertThat(status(broker).getPendingErasures()).isEqualTo(1);
             assertThat(store.hasInPacks(repository, "secret-address")).isTrue();
             BackupStatus pruned = prune(broker);
 
             assertThat(store.hasInPacks(repository, "secret-address")).isFalse();
             assertThat(store.records(pruned)).contains("public-address", "an-order");
-            assertThat(pruned.getErasuresList()).isEmpty();
+            assertThat(pruned.getPendingErasures()).isZero();
         }
     }
 
@@ -226,7 +227,7 @@ final class BackupCleanupTest {
         try (TestBroker broker = start()) {
             await().ignoreExceptions()
                     .untilAsserted(() -> assertThat(status(broker).getLocksList())
-                            .map(BackupStatus.Lock::getOwn)
+                            .map(RepositoryLock::getOwn)
                             .containsExactly(true, false));
         }
     }

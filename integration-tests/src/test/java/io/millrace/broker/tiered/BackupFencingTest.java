@@ -11,15 +11,15 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.error.FaultException;
-import io.millrace.internal.v1.BackupStatus;
 import io.millrace.objects.format.Repository;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
-import io.millrace.tiered.restore.RestorePlan;
 import io.millrace.tiered.restore.RestoreRequest;
 import io.millrace.v1.AlterTopicConfigRequest;
+import io.millrace.v1.BackupStatus;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.DeleteTopicRequest;
+import io.millrace.v1.RestoreSummary;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
 import java.io.IOException;
@@ -180,11 +180,16 @@ final class BackupFencingTest {
 
             await().untilAsserted(
                             () -> assertThat(status(broker).getError()).contains("are missing", lost + "/packs/"));
-            RestorePlan plan = broker.broker
+            RestoreSummary plan = broker.broker
                     .tieredStorage()
                     .planRestore(Caller.BROKER, new RestoreRequest("", null, null, false, false));
-            assertThat(plan.damage()).singleElement().asString().contains("orders", "offsets 0 to 0", lost);
-            assertThat(plan.warnings()).singleElement().asString().contains("only verified");
+            assertThat(plan.getDamageList()).singleElement().satisfies(range -> {
+                assertThat(range.getTopic()).isEqualTo("orders");
+                assertThat(range.getFirstOffset()).isZero();
+                assertThat(range.getLastOffset()).isZero();
+                assertThat(range.getCause()).contains(lost);
+            });
+            assertThat(plan.getWarningsList()).singleElement().asString().contains("only verified");
         }
     }
 

@@ -10,10 +10,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.error.FaultException;
-import io.millrace.internal.v1.BackupStatus;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.fixture.FaultyStore.Operation;
 import io.millrace.objects.format.Manifest;
+import io.millrace.v1.BackupStatus;
 import io.millrace.v1.CreateTopicRequest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -116,8 +116,8 @@ final class BackupTest {
     /** Waits until the coordinator has twice found that the newest restore point is current, or has taken one. */
     private static void awaitIdleChecks(TestBroker broker) {
         for (int i = 0; i < 2; i++) {
-            long now = status(broker).getNowMillis();
-            await().until(() -> status(broker), status -> status.getNowMillis() - status.getLagMillis() > now);
+            long now = System.currentTimeMillis();
+            await().until(() -> System.currentTimeMillis() - status(broker).getLagMillis() > now);
         }
     }
 

@@ -20,6 +20,7 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.v1.MoveTopicResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,9 +32,6 @@ import java.util.TreeMap;
  */
 public record BalanceAdmin(MetadataShard metadata, Partitions partitions, LoadSurvey survey) {
     private static final int TOPICS_PER_ENTRY = 1_000;
-
-    /** @param reassignment the last one that was started for the move; 0: none */
-    public record MoveState(boolean isDone, long reassignment) {}
 
     public LoadSurvey.Reports reports(Caller caller) {
         caller.require(Operation.DESCRIBE, Resource.CLUSTER);
@@ -84,12 +82,13 @@ public record BalanceAdmin(MetadataShard metadata, Partitions partitions, LoadSu
      * @param numbers empty: all partitions
      * @param previous the reassignment of the previous call; INVALID_REQUEST if it was cancelled
      */
-    public MoveState move(Caller caller, String name, List<Integer> numbers, int target, long previous) {
+    public MoveTopicResponse move(Caller caller, String name, List<Integer> numbers, int target, long previous) {
         Change change = caller.change(Operation.ALTER, Resource.CLUSTER);
         ClusterImage image = metadata.image();
         Formats.require(Formats.THIRD, image, "Moving partitions");
         Topic topic = partitions.topic(caller, name);
-        MoveState waiting = new MoveState(false, previous);
+        MoveTopicResponse waiting =
+                MoveTopicResponse.newBuilder().setReassignment(previous).build();
         if (!topic.equals(image.topic(topic.id())) || previous > image.version()) {
             return waiting;
         }
@@ -102,7 +101,9 @@ public record BalanceAdmin(MetadataShard metadata, Partitions partitions, LoadSu
         bySource.remove(target);
         Reassignment running = image.layout().reassignmentOf(target);
         if (bySource.isEmpty()) {
-            return new MoveState(running == null || !running.hasTopic(topic.id()), previous);
+            return waiting.toBuilder()
+                    .setDone(running == null || !running.hasTopic(topic.id()))
+                    .build();
         }
         ReassignmentChanges.checkTarget(image, target).ifPresent(why -> {
             throw Faults.invalid("shard/" + target, why);
@@ -116,7 +117,9 @@ public record BalanceAdmin(MetadataShard metadata, Partitions partitions, LoadSu
         Reassignment.Request request = new Reassignment.Request(
                 next.getKey(), target, firstGroups(image, next.getValue()), List.of(), Reassignment.Reason.MANUAL);
         return change.with("move partitions of topic " + name + " from shard " + request.source() + " to " + target)
-                .get(() -> new MoveState(false, begin(image, request)));
+                .get(() -> MoveTopicResponse.newBuilder()
+                        .setReassignment(begin(image, request))
+                        .build());
     }
 
     private static void checkNotCancelled(ClusterImage image, Topic topic, long reassignment) {

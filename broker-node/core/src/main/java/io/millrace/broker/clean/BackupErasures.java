@@ -5,7 +5,7 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.internal.v1.BackupCommand;
-import java.util.List;
+import io.millrace.v1.ErasedBackups;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -13,28 +13,17 @@ import org.jspecify.annotations.Nullable;
 /** Extends erasures to the object store, whose packs are never changed, only replaced. Thread safe; calls block. */
 public final class BackupErasures {
     private final MetadataShard metadata;
-    private volatile Supplier<Copies> copies =
-            () -> new Copies(0, List.of("the object store, for which this broker has no object-store.url"));
+    private volatile Supplier<ErasedBackups> copies = () -> ErasedBackups.newBuilder()
+            .addKeptBy("the object store, for which this broker has no object-store.url")
+            .build();
     private volatile BooleanSupplier hasLeftStore = () -> false;
-
-    /**
-     * The copies of erased records in the object store.
-     *
-     * @param untilMillis when garbage collection is expected to have deleted them; 0: unknown
-     * @param keptBy what may keep them for longer, in words
-     */
-    public record Copies(long untilMillis, List<String> keptBy) {
-        public Copies {
-            keptBy = List.copyOf(keptBy);
-        }
-    }
 
     public BackupErasures(MetadataShard metadata) {
         this.metadata = metadata;
     }
 
     /** Sets what describes the copies of a record that is erased now. */
-    public void describeWith(Supplier<Copies> description) {
+    public void describeWith(Supplier<ErasedBackups> description) {
         copies = description;
     }
 
@@ -50,7 +39,7 @@ public final class BackupErasures {
      * @return null if the cluster has never had a backup, or has left its object store
      */
     @Nullable
-    Copies erased(Topic topic) {
+    ErasedBackups erased(Topic topic) {
         if (metadata.image().formats() < Formats.THIRD
                 || metadata.scale().confirmedImage().backups().repositories().isEmpty()) {
             return null;

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.clean.BackupErasures.Copies;
 import io.millrace.broker.fetch.ReadLeases;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -32,6 +31,11 @@ import io.millrace.replication.clean.Erasure.Target;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.v1.ErasedBackups;
+import io.millrace.v1.ErasedPartition;
+import io.millrace.v1.ErasedReplica;
+import io.millrace.v1.ErasureProgress;
+import io.millrace.v1.ErasureReceipt;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -86,37 +90,12 @@ public record Erasures(
 
     /** Is notified of the progress. */
     public interface Listener {
-        void progress(Progress progress);
+        void progress(ErasureProgress progress);
 
         boolean isCancelled();
 
         /** Waits until the caller cancels the erasure, at most for the timeout. */
         void awaitCancellation(Duration timeout) throws InterruptedException;
-    }
-
-    /** The progress of an erasure. */
-    public record Progress(int partitionsDone, int partitions, long records, int replicasDone, int replicas) {}
-
-    /** The records removed from a partition, which was read up to {@code logEnd}. */
-    public record Erased(int partition, long logEnd, long records, long bytes) {}
-
-    /** @param cleanAtMillis 0: not clean yet, for the reason in {@code problem} */
-    public record Replica(int broker, int shard, long cleanAtMillis, String problem) {}
-
-    /**
-     * @param backups null: the cluster has none
-     * @param links of other clusters that have read the topic, as CLUSTER_ID/LINK
-     */
-    public record Receipt(
-            List<Erased> partitions,
-            List<Replica> replicas,
-            @Nullable Copies backups,
-            List<String> links) {
-        public Receipt {
-            partitions = List.copyOf(partitions);
-            replicas = List.copyOf(replicas);
-            links = List.copyOf(links);
-        }
     }
 
     /**
@@ -125,30 +104,37 @@ public record Erasures(
      * @param numbers of the partitions to search
      * @throws FaultException as a step of {@link OwnErasures}; CANCELLED
      */
-    public Receipt run(Caller caller, Topic topic, List<Integer> numbers, Target target, Listener listener) {
+    public ErasureReceipt run(Caller caller, Topic topic, List<Integer> numbers, Target target, Listener listener) {
         // The audit log does not get the key: it would keep what is erased.
         return caller.change(Operation.DELETE, Resource.topic(topic.name()))
                 .with("erase")
                 .get(() -> run(topic, numbers, target, listener));
     }
 
-    private Receipt run(Topic topic, List<Integer> numbers, Target target, Listener listener) {
-        List<Erased> erased = new ArrayList<>();
+    private ErasureReceipt run(Topic topic, List<Integer> numbers, Target target, Listener listener) {
+        List<ErasedPartition> erased = new ArrayList<>();
         long records = 0;
         for (int number : numbers) {
-            Erased one = erase(topic, number, target, erased.size(), numbers.size(), records, listener);
+            ErasedPartition one = erase(topic, number, target, erased.size(), numbers.size(), records, listener);
             erased.add(one);
-            records += one.records();
+            records += one.getRecords();
         }
         SortedMap<Integer, Long> orders = new TreeMap<>();
         Topic now = Partitions.asOf(endReassignments(topic, listener), topic);
-        Copies copies = backups.erased(topic);
+        ErasedBackups copies = backups.erased(topic);
         for (int number : numbers) {
             orders.computeIfAbsent(Partitions.shardOf(now, number), shard -> order(shard, topic));
         }
         now.formerShards().forEach(former -> orders.computeIfAbsent(former, shard -> order(shard, topic)));
         Wait waiting = new Wait(topic, orders, numbers.size(), records, listener);
-        return new Receipt(erased, waiting.run(), copies, now.readingLinks());
+        ErasureReceipt.Builder receipt = ErasureReceipt.newBuilder()
+                .addAllPartitions(erased)
+                .addAllReplicas(waiting.run())
+                .addAllLinks(now.readingLinks());
+        if (copies != null) {
+            receipt.setBackups(copies);
+        }
+        return receipt.build();
     }
 
     /**
@@ -187,7 +173,7 @@ public record Erasures(
         }
     }
 
-    private Erased erase(
+    private ErasedPartition erase(
             Topic topic, int number, Target target, int done, int partitions, long before, Listener listener) {
         EraseStepRequest.Builder request = EraseStepRequest.newBuilder()
                 .setTopicId(IdBytes.of(topic.id()))
@@ -209,9 +195,18 @@ public record Erasures(
             end = part.getEnd();
             records += part.getRecords();
             bytes += part.getBytes();
-            listener.progress(new Progress(done, partitions, before + records, 0, 0));
+            listener.progress(ErasureProgress.newBuilder()
+                    .setPartitionsDone(done)
+                    .setPartitions(partitions)
+                    .setRecords(before + records)
+                    .build());
         }
-        return new Erased(number, end, records, bytes);
+        return ErasedPartition.newBuilder()
+                .setPartition(number)
+                .setLogEnd(end)
+                .setRecords(records)
+                .setBytes(bytes)
+                .build();
     }
 
     private EraseStepResponse step(PartitionId partition, EraseStepRequest.Builder request) {
@@ -262,7 +257,7 @@ public record Erasures(
         private final int partitions;
         private final long records;
         private final Listener listener;
-        private final Map<Seat, Replica> clean =
+        private final Map<Seat, ErasedReplica> clean =
                 new TreeMap<>(Comparator.comparingInt(Seat::shard).thenComparingInt(Seat::broker));
 
         Wait(Topic topic, SortedMap<Integer, Long> orders, int partitions, long records, Listener listener) {
@@ -273,28 +268,34 @@ public record Erasures(
             this.listener = listener;
         }
 
-        List<Replica> run() {
+        List<ErasedReplica> run() {
             long begun = nanos.getAsLong();
             long othersDone = -1;
             for (int round = 0; ; round++) {
                 checkNotCancelled(topic, listener);
                 List<Seat> seats = seats();
                 fill(round);
-                List<Replica> missing = new ArrayList<>();
+                List<ErasedReplica> missing = new ArrayList<>();
                 boolean isAnyAtWork = false;
                 for (Seat seat : seats) {
                     if (!clean.containsKey(seat)) {
-                        Replica now = query(seat);
-                        isAnyAtWork |= now.cleanAtMillis() == 0 && now.problem().isEmpty();
-                        if (now.cleanAtMillis() > 0) {
+                        ErasedReplica now = query(seat);
+                        isAnyAtWork |=
+                                now.getCleanAtMillis() == 0 && now.getProblem().isEmpty();
+                        if (now.getCleanAtMillis() > 0) {
                             clean.put(seat, now);
                         } else {
                             missing.add(now);
                         }
                     }
                 }
-                listener.progress(
-                        new Progress(partitions, partitions, records, seats.size() - missing.size(), seats.size()));
+                listener.progress(ErasureProgress.newBuilder()
+                        .setPartitionsDone(partitions)
+                        .setPartitions(partitions)
+                        .setRecords(records)
+                        .setReplicasDone(seats.size() - missing.size())
+                        .setReplicas(seats.size())
+                        .build());
                 long now = nanos.getAsLong();
                 othersDone = isAnyAtWork ? -1 : othersDone < 0 ? now - begun : othersDone;
                 boolean isAbsentForLong = othersDone >= 0 && now - begun - othersDone >= ABSENT.toNanos();
@@ -307,18 +308,20 @@ public record Erasures(
             }
         }
 
-        private List<Replica> receipt(List<Seat> seats, List<Replica> missing) {
-            List<Replica> all = new ArrayList<>();
+        private List<ErasedReplica> receipt(List<Seat> seats, List<ErasedReplica> missing) {
+            List<ErasedReplica> all = new ArrayList<>();
             for (Seat seat : seats) {
-                Replica done = clean.get(seat);
+                ErasedReplica done = clean.get(seat);
                 if (done != null) {
                     all.add(done);
                 }
             }
-            for (Replica each : missing) {
+            for (ErasedReplica each : missing) {
                 all.add(
-                        each.problem().isEmpty()
-                                ? new Replica(each.broker(), each.shard(), 0, "the erasure is still in progress")
+                        each.getProblem().isEmpty()
+                                ? each.toBuilder()
+                                        .setProblem("the erasure is still in progress")
+                                        .build()
                                 : each);
             }
             return all;
@@ -362,7 +365,9 @@ public record Erasures(
             }
         }
 
-        private Replica query(Seat seat) {
+        private ErasedReplica query(Seat seat) {
+            ErasedReplica.Builder replica =
+                    ErasedReplica.newBuilder().setBroker(seat.broker()).setShard(seat.shard());
             try {
                 ErasedToResponse erased = commands.router()
                         .callBroker(
@@ -373,15 +378,12 @@ public record Erasures(
                                         .build(),
                                 nanos.getAsLong() + PROGRESS_CALL.toNanos());
                 boolean isClean = erased.getRaftIndex() >= orders.getOrDefault(seat.shard(), Long.MAX_VALUE);
-                return new Replica(seat.broker(), seat.shard(), isClean ? wallClock.millis() : 0, "");
+                replica.setCleanAtMillis(isClean ? wallClock.millis() : 0);
             } catch (FaultException e) {
-                return new Replica(
-                        seat.broker(),
-                        seat.shard(),
-                        0,
-                        "the broker is unreachable and will erase the records when it is back online ("
-                                + e.fault().message() + ")");
+                replica.setProblem("the broker is unreachable and will erase the records when it is back online ("
+                        + e.fault().message() + ")");
             }
+            return replica.build();
         }
 
         private void awaitNextRound() {

@@ -2,79 +2,79 @@ package io.millrace.tiered.admin;
 
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStore;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.objects.store.ObjectStoreException.Kind;
 import io.millrace.text.Quote;
 import io.millrace.tiered.repository.Repositories;
-import java.util.Iterator;
+import io.millrace.v1.ListRepositoriesResponse;
+import io.millrace.v1.ListRestorePointsResponse;
+import io.millrace.v1.RepositoryInfo;
+import io.millrace.v1.RestorePoint;
+import io.millrace.v1.TestObjectStoreResponse;
 import java.util.List;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** Lists and tests this broker's object store. Thread safe; calls block. The caller checks the permissions. */
 public record StoreInspection(Repositories repositories) {
-    /**
-     * A repository in the store.
-     *
-     * @param isCurrent whether this cluster writes to it
-     * @param error why it cannot be read; empty: it can
-     */
-    public record Summary(
-            String id,
-            String cluster,
-            boolean isCurrent,
-            long restorePoints,
-            @Nullable ManifestId oldest,
-            @Nullable ManifestId newest,
-            String error) {}
-
-    /** @param error why this broker cannot use the store; empty: it can */
-    public record Test(String error, List<String> warnings) {}
-
     /** Returns all repositories, including those of other clusters. */
-    public List<Summary> list() {
-        return request(() ->
-                Repository.all(repositories.store()).stream().map(this::summary).toList());
+    public ListRepositoriesResponse list() {
+        List<RepositoryInfo> all = request(() -> Repository.all(repositories.store()).stream()
+                .map(this::describe)
+                .toList());
+        return ListRepositoriesResponse.newBuilder().addAllRepositories(all).build();
     }
 
-    private Summary summary(Repository repository) {
-        boolean isCurrent = repositories.isCurrent(repository);
-        long count = 0;
-        ManifestId oldest = null;
-        ManifestId newest = null;
-        for (Iterator<ManifestId> points = repository.manifests(0).iterator(); points.hasNext(); count++) {
-            newest = points.next();
-            oldest = oldest == null ? newest : oldest;
-        }
+    private RepositoryInfo describe(Repository repository) {
+        RepositoryInfo.Builder info =
+                RepositoryInfo.newBuilder().setId(repository.id()).setCurrent(repositories.isCurrent(repository));
+        repository.manifests(0).map(BackupMessages::point).forEachOrdered(point -> {
+            if (!info.hasOldest()) {
+                info.setOldest(point);
+            }
+            info.setNewest(point).setRestorePoints(info.getRestorePoints() + 1);
+        });
         try {
-            return new Summary(repository.id(), repository.clusterId(), isCurrent, count, oldest, newest, "");
+            info.setCluster(repository.clusterId());
         } catch (ObjectStoreException e) {
-            return new Summary(repository.id(), "", isCurrent, count, oldest, newest, String.valueOf(e.getMessage()));
+            info.setError(String.valueOf(e.getMessage()));
         }
+        return info.build();
     }
 
-    /** Returns the first restore points of a repository, from a number on. */
-    public List<ManifestId> restorePoints(String id, long fromNumber, int limit) {
-        return request(() -> Repository.find(repositories.store(), id)
+    /** Returns a page of the restore points of a repository, from a number on. */
+    public ListRestorePointsResponse restorePoints(String id, long fromNumber) {
+        List<RestorePoint> points = request(() -> Repository.find(repositories.store(), id)
                 .orElseThrow(() -> Faults.invalid(
                         Repositories.RESOURCE,
                         "There is no repository " + Quote.of(id) + " in " + repositories.url()
                                 + ". See: millrace backup list"))
                 .manifests(fromNumber)
-                .limit(limit)
+                .limit(ObjectStore.PAGE_SIZE)
+                .map(BackupMessages::point)
                 .toList());
+        long next = points.size() < ObjectStore.PAGE_SIZE
+                ? 0
+                : points.get(points.size() - 1).getNumber() + 1;
+        return ListRestorePointsResponse.newBuilder()
+                .addAllRestorePoints(points)
+                .setNextNumber(next)
+                .build();
     }
 
     /** Lists the store. If the cluster has a repository, also reads it, and writes and deletes an object there. */
-    public Test test() {
+    public TestObjectStoreResponse test() {
         try {
             var unused = repositories.store().folders();
             repositories.findCurrent().ifPresent(Repository::probe);
-            return new Test("", repositories.store().warnings());
+            return TestObjectStoreResponse.newBuilder()
+                    .addAllWarnings(repositories.store().warnings())
+                    .build();
         } catch (ObjectStoreException e) {
-            return new Test(String.valueOf(e.getMessage()), List.of());
+            return TestObjectStoreResponse.newBuilder()
+                    .setError(String.valueOf(e.getMessage()))
+                    .build();
         }
     }
 

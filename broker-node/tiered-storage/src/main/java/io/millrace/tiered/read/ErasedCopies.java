@@ -1,12 +1,12 @@
 package io.millrace.tiered.read;
 
-import io.millrace.broker.clean.BackupErasures.Copies;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.error.Fault;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.tiered.repository.Repositories;
+import io.millrace.v1.ErasedBackups;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ public record ErasedCopies(Repositories repositories, Duration retention, Instan
     /** Three cleanups select the packs, confirm that they were replaced, and delete them. */
     private static final Duration MAX_CLEANUPS = Duration.ofHours(3);
 
-    public Copies describe() {
+    public ErasedBackups describe() {
         ClusterImage image = repositories.image().get();
         BackupState state = image.backups();
         List<String> keptBy = new ArrayList<>();
@@ -42,6 +42,9 @@ public record ErasedCopies(Repositories repositories, Duration retention, Instan
             keptBy.add("the object store, which cannot be read: " + e.getMessage());
         }
         long cleanups = Math.min(MAX_CLEANUPS.toMillis(), retention.toMillis() / 2 * 3);
-        return new Copies(clock.millis() + retention.toMillis() + cleanups, keptBy);
+        return ErasedBackups.newBuilder()
+                .setUntilMillis(clock.millis() + retention.toMillis() + cleanups)
+                .addAllKeptBy(keptBy)
+                .build();
     }
 }

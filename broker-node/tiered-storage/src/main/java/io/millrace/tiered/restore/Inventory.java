@@ -1,5 +1,6 @@
 package io.millrace.tiered.restore;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -7,7 +8,9 @@ import io.millrace.broker.name.QualifiedName;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.objects.format.Manifest;
-import io.millrace.tiered.restore.RestorePlan.Damage;
+import io.millrace.tiered.admin.BackupMessages;
+import io.millrace.v1.RestoreSummary;
+import io.millrace.v1.RestoreSummary.Damage;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -17,7 +20,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The first pass over the snapshots of a restore point. It verifies them, compares their blocks with listings of the
@@ -31,6 +33,8 @@ final class Inventory {
     private static final int MAX_EPOCH_BASE = Integer.MAX_VALUE - (1 << 24);
 
     private static final int NAMED_RANGES = 3;
+    private static final int MAX_DAMAGE = 100;
+    private static final int MAX_TOPICS = 1_000;
 
     private final RestorePoint point;
     private final Translation translation;
@@ -121,15 +125,21 @@ final class Inventory {
     }
 
     private void damaged(PartitionSections.Section section, long first, long last, String cause) {
-        if (damagedRanges++ < RestorePlan.MAX_DAMAGE) {
+        if (damagedRanges++ < MAX_DAMAGE) {
             SnapshotEntry.Partition partition = section.partition();
-            damage.add(new Damage(
-                    section.topic().qualifiedName(),
-                    partition.getNumber(),
-                    Math.max(first, partition.getLogStart()),
-                    last,
-                    cause));
+            damage.add(Damage.newBuilder()
+                    .setTopic(section.topic().qualifiedName().toString())
+                    .setPartition(partition.getNumber())
+                    .setFirstOffset(Math.max(first, partition.getLogStart()))
+                    .setLastOffset(last)
+                    .setCause(cause)
+                    .build());
         }
+    }
+
+    static String describe(Damage range) {
+        return "topic " + range.getTopic() + ", partition " + range.getPartition() + ", offsets "
+                + range.getFirstOffset() + " to " + range.getLastOffset() + ": " + range.getCause();
     }
 
     private Totals totals(Topic topic) {
@@ -145,7 +155,7 @@ final class Inventory {
                     "Cannot restore " + damagedRanges + " range(s) of records from " + point + ": "
                             + damage.stream()
                                     .limit(NAMED_RANGES)
-                                    .map(Damage::toString)
+                                    .map(Inventory::describe)
                                     .collect(Collectors.joining("; "))
                             + ". Use --dry-run to list the ranges. Put the objects back, choose another restore point"
                             + " with --at, or use --skip-damaged.");
@@ -200,24 +210,39 @@ final class Inventory {
         return newestPacks;
     }
 
-    RestorePlan plan(int users, List<String> warnings) {
-        List<RestorePlan.RestoredTopic> topics = translation.topics().stream()
-                .map(topic -> new RestorePlan.RestoredTopic(
-                        translation.name(topic),
-                        topic.partitions().size(),
-                        topic.queues().size(),
-                        totals(topic).records,
-                        totals(topic).bytes))
-                .toList();
-        return new RestorePlan(
-                point.repository().id(),
-                point.manifest().id().number(),
-                point.time(),
-                topics,
-                groups().size(),
-                users,
-                damage,
-                damagedRanges,
-                Stream.concat(warnings.stream(), packs.warnings().stream()).toList());
+    RestoreSummary plan(int users, List<String> warnings) {
+        List<RestoreSummary.Topic> topics =
+                translation.topics().stream().map(this::summary).toList();
+        return RestoreSummary.newBuilder()
+                .setRepository(point.repository().id())
+                .setRestorePoint(BackupMessages.point(point.manifest().id()))
+                .addAllTopics(Iterables.limit(topics, MAX_TOPICS))
+                .setTopicCount(topics.size())
+                .setPartitions(topics.stream()
+                        .mapToLong(RestoreSummary.Topic::getPartitions)
+                        .sum())
+                .setRecords(topics.stream()
+                        .mapToLong(RestoreSummary.Topic::getRecords)
+                        .sum())
+                .setBytes(topics.stream()
+                        .mapToLong(RestoreSummary.Topic::getBytes)
+                        .sum())
+                .setGroups(groups().size())
+                .setUsers(users)
+                .addAllDamage(damage)
+                .setDamagedRanges(damagedRanges)
+                .addAllWarnings(warnings)
+                .addAllWarnings(packs.warnings())
+                .build();
+    }
+
+    private RestoreSummary.Topic summary(Topic topic) {
+        return RestoreSummary.Topic.newBuilder()
+                .setName(translation.name(topic).toString())
+                .setPartitions(topic.partitions().size())
+                .setQueues(topic.queues().size())
+                .setRecords(totals(topic).records)
+                .setBytes(totals(topic).bytes)
+                .build();
     }
 }

@@ -15,8 +15,10 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.RestoreRow;
 import io.millrace.objects.format.ManifestId;
+import io.millrace.tiered.admin.BackupMessages;
 import io.millrace.tiered.repository.Repositories;
-import java.time.Instant;
+import io.millrace.v1.RestoreStatus;
+import io.millrace.v1.RestoreSummary;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +44,7 @@ public final class Restores {
 
     private final SingleReader planning = new SingleReader();
 
-    private record Prepared(RestoreRow restore, Set<UUID> repositories, Inventory inventory, RestorePlan plan) {}
+    private record Prepared(RestoreRow restore, Set<UUID> repositories, Inventory inventory, RestoreSummary plan) {}
 
     public Restores(MetadataShard metadata, Repositories repositories, RandomGenerator random) {
         this.metadata = metadata;
@@ -54,7 +56,7 @@ public final class Restores {
      * Verifies a restore point, and changes nothing. It fails as {@link #start} would, but returns damage in the plan,
      * and lets a cluster with topics verify its own backup.
      */
-    public RestorePlan plan(RestoreRequest request) {
+    public RestoreSummary plan(RestoreRequest request) {
         return planning.run(
                 () -> isOwnBackup(request) ? verify(request) : prepare(request).plan());
     }
@@ -66,7 +68,7 @@ public final class Restores {
                 && new RestorePoints(repositories).meansOwn(request);
     }
 
-    private RestorePlan verify(RestoreRequest request) {
+    private RestoreSummary verify(RestoreRequest request) {
         RestorePoint point = RestorePoints.require(repositories.current(), request.at());
         return Inventory.of(
                         point,
@@ -79,7 +81,7 @@ public final class Restores {
     }
 
     /** Returns when the metadata has stored the request. {@link #progress} shows its outcome. */
-    public RestorePlan start(RestoreRequest request) {
+    public RestoreSummary start(RestoreRequest request) {
         Prepared prepared = planning.run(() -> prepare(request));
         prepared.inventory().requireUsable();
         new RestoreEntries(metadata, prepared.restore().getId()).begin(prepared.restore(), prepared.repositories());
@@ -87,20 +89,23 @@ public final class Restores {
     }
 
     /** Returns the state of the latest restore; empty if there was none. */
-    public Optional<RestoreProgress> progress() {
+    public Optional<RestoreStatus> progress() {
         RestoreRow restore = metadata.image().backups().restore();
         if (restore.getState() == RestoreRow.State.NONE) {
             return Optional.empty();
         }
-        return Optional.of(new RestoreProgress(
-                RestoreProgress.State.valueOf(restore.getState().name()),
-                IdBytes.id(restore.getRepository()).toString(),
-                restore.getBackup(),
-                Instant.ofEpochMilli(restore.getTimeMillis()),
-                restore.hasTopic() ? QualifiedName.ofKey(restore.getTopic().getTarget()) : null,
-                restore.getPartitions(),
-                restore.getRestoredPartitions(),
-                restore.getError()));
+        String topic = restore.hasTopic()
+                ? QualifiedName.ofKey(restore.getTopic().getTarget()).toString()
+                : "";
+        return Optional.of(RestoreStatus.newBuilder()
+                .setState(RestoreStatus.State.valueOf(restore.getState().name()))
+                .setRepository(IdBytes.id(restore.getRepository()).toString())
+                .setRestorePoint(BackupMessages.point(restore.getBackup(), restore.getTimeMillis()))
+                .setTopic(topic)
+                .setPartitions(restore.getPartitions())
+                .setRestoredPartitions(restore.getRestoredPartitions())
+                .setError(restore.getError())
+                .build());
     }
 
     /** Ends the running restore, and deletes its topics. */
@@ -159,8 +164,8 @@ public final class Restores {
             warnings.add(message);
         }
         Inventory inventory = Inventory.of(point, translation);
-        RestorePlan plan = inventory.plan(request.topic() == null ? newUsers(point, image.access()) : 0, warnings);
-        return new Prepared(restore.setPartitions(plan.partitions()).build(), used, inventory, plan);
+        RestoreSummary plan = inventory.plan(request.topic() == null ? newUsers(point, image.access()) : 0, warnings);
+        return new Prepared(restore.setPartitions(plan.getPartitions()).build(), used, inventory, plan);
     }
 
     private RestoreRow.Builder intent(RestoreRequest request, RestorePoint point) {

@@ -16,6 +16,7 @@ import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.gc.PackUsage;
 import io.millrace.tiered.repository.Repositories;
+import io.millrace.v1.RestoreSummary;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -69,7 +70,7 @@ public final class Verifications {
      * @param at null: the newest restore point
      * @param written the number of the cluster's newest restore point according to its status; 0: it has none
      */
-    public RestorePlan verify(String repository, @Nullable Instant at, long written, Listener listener) {
+    public RestoreSummary verify(String repository, @Nullable Instant at, long written, Listener listener) {
         return running.run(() -> {
             RestoreRequest request = new RestoreRequest(repository, at, null, false, false);
             RestorePoints points = new RestorePoints(repositories);
@@ -118,7 +119,7 @@ public final class Verifications {
         return chosen;
     }
 
-    private record Result(RestorePlan plan, PackUsage usage, Set<PackId> checked, Set<PackId> damaged) {}
+    private record Result(RestoreSummary plan, PackUsage usage, Set<PackId> checked, Set<PackId> damaged) {}
 
     private static Result read(
             RestorePoint point, List<String> warnings, Function<PackUsage, Set<PackId>> choice, Listener listener) {
@@ -136,7 +137,8 @@ public final class Verifications {
             checked += blocks.bytes();
             listener.checked(checked, total);
         }
-        RestorePlan plan = Inventory.of(point, new Translation(point.image(), RestoreRow.getDefaultInstance()), packs)
+        RestoreSummary plan = Inventory.of(
+                        point, new Translation(point.image(), RestoreRow.getDefaultInstance()), packs)
                 .plan(
                         point.image().access().users().size(),
                         Stream.concat(warnings.stream(), descriptionDamage(point.repository()).stream())
@@ -169,7 +171,7 @@ public final class Verifications {
         }
     }
 
-    private RestorePlan verifyNewest(long written, Function<PackUsage, Set<PackId>> choice, Listener listener) {
+    private RestoreSummary verifyNewest(long written, Function<PackUsage, Set<PackId>> choice, Listener listener) {
         BackupState before = metadata.image().backups();
         Repository repository = repositories.get(before.current());
         BackupCommand.Verified.Builder verified =
@@ -198,8 +200,8 @@ public final class Verifications {
         }
         row.setCheckedBytes(result.usage().bytes(result.checked()::contains))
                 .setTotalBytes(result.usage().bytes(any -> true));
-        if (result.plan().damagedRanges() > 0) {
-            row.setDamage(result.plan().damage().get(0).toString());
+        if (result.plan().getDamagedRanges() > 0) {
+            row.setDamage(Inventory.describe(result.plan().getDamage(0)));
             result.damaged().stream()
                     .limit(BackupState.MAX_DAMAGED_PACKS)
                     .map(Verifications::message)

@@ -2,15 +2,11 @@ package io.millrace.broker.rpc.admin;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.millrace.broker.access.Caller;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.Unary;
-import io.millrace.objects.format.ManifestId;
-import io.millrace.objects.store.ObjectStore;
 import io.millrace.tiered.TieredStorage;
-import io.millrace.tiered.admin.StoreInspection;
 import io.millrace.v1.BackupServiceGrpc;
 import io.millrace.v1.BackupStatus;
 import io.millrace.v1.CancelRestoreRequest;
@@ -29,10 +25,8 @@ import io.millrace.v1.TestObjectStoreRequest;
 import io.millrace.v1.TestObjectStoreResponse;
 import io.millrace.v1.VerifyBackupRequest;
 import io.millrace.v1.VerifyBackupResponse;
-import java.util.List;
-import java.util.function.Function;
 
-/** The gRPC service for backups. It only translates between messages and {@link TieredStorage}. */
+/** The gRPC service for backups. It passes the calls to {@link TieredStorage}. */
 public final class BackupService extends BackupServiceGrpc.BackupServiceImplBase {
     private final TieredStorage storage;
     private final Errors errors;
@@ -46,59 +40,38 @@ public final class BackupService extends BackupServiceGrpc.BackupServiceImplBase
 
     @Override
     public void describeBackup(DescribeBackupRequest request, StreamObserver<BackupStatus> responses) {
-        answer(responses, storage::status);
+        Unary.answer(responses, errors, () -> storage.status(Callers.current()));
     }
 
     @Override
     public void createBackup(CreateBackupRequest request, StreamObserver<BackupStatus> responses) {
-        answer(responses, storage::create);
+        Unary.answer(responses, errors, () -> storage.create(Callers.current()));
     }
 
     @Override
     public void pruneBackups(PruneBackupsRequest request, StreamObserver<BackupStatus> responses) {
-        answer(responses, storage::prune);
+        Unary.answer(responses, errors, () -> storage.prune(Callers.current()));
     }
 
     @Override
     public void initRepository(InitRepositoryRequest request, StreamObserver<BackupStatus> responses) {
-        answer(responses, storage::init);
-    }
-
-    private void answer(
-            StreamObserver<BackupStatus> responses, Function<Caller, io.millrace.internal.v1.BackupStatus> action) {
-        Unary.answer(responses, errors, () -> {
-            BackupStatus.Builder status = BackupWire.status(action.apply(Callers.current()));
-            storage.restoreProgress(Callers.current()).map(BackupWire::progress).ifPresent(status::setRestore);
-            return status.build();
-        });
+        Unary.answer(responses, errors, () -> storage.init(Callers.current()));
     }
 
     @Override
     public void listRepositories(ListRepositoriesRequest request, StreamObserver<ListRepositoriesResponse> responses) {
         Unary.answer(
-                responses,
-                errors,
-                () -> ListRepositoriesResponse.newBuilder()
-                        .addAllRepositories(storage.inspection(Callers.current()).list().stream()
-                                .map(BackupWire::repository)
-                                .toList())
-                        .build());
+                responses, errors, () -> storage.inspection(Callers.current()).list());
     }
 
     @Override
     public void listRestorePoints(
             ListRestorePointsRequest request, StreamObserver<ListRestorePointsResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            List<ManifestId> points = storage.inspection(Callers.current())
-                    .restorePoints(request.getRepository(), request.getFromNumber(), ObjectStore.PAGE_SIZE);
-            return ListRestorePointsResponse.newBuilder()
-                    .addAllRestorePoints(points.stream().map(BackupWire::point).toList())
-                    .setNextNumber(
-                            points.size() < ObjectStore.PAGE_SIZE
-                                    ? 0
-                                    : points.get(points.size() - 1).number() + 1)
-                    .build();
-        });
+        Unary.answer(
+                responses,
+                errors,
+                () -> storage.inspection(Callers.current())
+                        .restorePoints(request.getRepository(), request.getFromNumber()));
     }
 
     @Override
@@ -121,12 +94,7 @@ public final class BackupService extends BackupServiceGrpc.BackupServiceImplBase
 
     @Override
     public void testObjectStore(TestObjectStoreRequest request, StreamObserver<TestObjectStoreResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            StoreInspection.Test test = storage.inspection(Callers.current()).test();
-            return TestObjectStoreResponse.newBuilder()
-                    .setError(test.error())
-                    .addAllWarnings(test.warnings())
-                    .build();
-        });
+        Unary.answer(
+                responses, errors, () -> storage.inspection(Callers.current()).test());
     }
 }

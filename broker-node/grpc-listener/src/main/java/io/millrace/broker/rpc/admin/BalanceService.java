@@ -178,16 +178,12 @@ public final class BalanceService extends BalanceServiceGrpc.BalanceServiceImplB
                     request.getPartitionsCount(),
                     "partitions",
                     Topic.resource(request.getTopic()));
-            BalanceAdmin.MoveState state = admin.move(
+            return admin.move(
                     Callers.current(),
                     request.getTopic(),
                     request.getPartitionsList(),
                     request.getShard(),
                     request.getReassignment());
-            return MoveTopicResponse.newBuilder()
-                    .setDone(state.isDone())
-                    .setReassignment(state.reassignment())
-                    .build();
         });
     }
 }

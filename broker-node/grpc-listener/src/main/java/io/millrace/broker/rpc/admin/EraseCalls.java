@@ -2,10 +2,7 @@ package io.millrace.broker.rpc.admin;
 
 import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
-import io.millrace.broker.clean.BackupErasures.Copies;
 import io.millrace.broker.clean.Erasures;
-import io.millrace.broker.clean.Erasures.Progress;
-import io.millrace.broker.clean.Erasures.Receipt;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.rpc.call.Callers;
@@ -15,8 +12,6 @@ import io.millrace.common.Faults;
 import io.millrace.replication.clean.Erasure.Target;
 import io.millrace.v1.EraseRecordsRequest;
 import io.millrace.v1.EraseRecordsResponse;
-import io.millrace.v1.ErasedPartition;
-import io.millrace.v1.ErasedReplica;
 import io.millrace.v1.ErasureProgress;
 import io.millrace.v1.ErasureReceipt;
 import java.time.Duration;
@@ -28,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors, Gate gate) {
     void run(EraseRecordsRequest request, ServerCallStreamObserver<EraseRecordsResponse> responses) {
         responses.setOnCancelHandler(() -> {}); // the listener checks for cancellation
-        Receipt receipt;
+        ErasureReceipt receipt;
         try {
             receipt = erase(request, new Telling(responses));
         } catch (RuntimeException e) {
@@ -38,14 +33,13 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
             return;
         }
         if (!responses.isCancelled()) {
-            responses.onNext(EraseRecordsResponse.newBuilder()
-                    .setReceipt(receipt(receipt))
-                    .build());
+            responses.onNext(
+                    EraseRecordsResponse.newBuilder().setReceipt(receipt).build());
             responses.onCompleted();
         }
     }
 
-    private Receipt erase(EraseRecordsRequest request, Telling telling) {
+    private ErasureReceipt erase(EraseRecordsRequest request, Telling telling) {
         Topic topic = partitions.topic(Callers.current(), request.getTopic());
         return switch (request.getTargetCase()) {
             case KEY ->
@@ -70,27 +64,6 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
         };
     }
 
-    private static ErasureReceipt receipt(Receipt receipt) {
-        ErasureReceipt.Builder wire = ErasureReceipt.newBuilder().addAllLinks(receipt.links());
-        receipt.partitions()
-                .forEach(each -> wire.addPartitions(ErasedPartition.newBuilder()
-                        .setPartition(each.partition())
-                        .setLogEnd(each.logEnd())
-                        .setRecords(each.records())
-                        .setBytes(each.bytes())));
-        receipt.replicas()
-                .forEach(each -> wire.addReplicas(ErasedReplica.newBuilder()
-                        .setBroker(each.broker())
-                        .setShard(each.shard())
-                        .setCleanAtMillis(each.cleanAtMillis())
-                        .setProblem(each.problem())));
-        Copies backups = receipt.backups();
-        if (backups != null) {
-            wire.getBackupsBuilder().setUntilMillis(backups.untilMillis()).addAllKeptBy(backups.keptBy());
-        }
-        return wire.build();
-    }
-
     /** Sends the progress to the client. */
     private final class Telling implements Erasures.Listener {
         private final ServerCallStreamObserver<EraseRecordsResponse> responses;
@@ -103,16 +76,10 @@ public record EraseCalls(Erasures erasures, Partitions partitions, Errors errors
         }
 
         @Override
-        public void progress(Progress progress) {
+        public void progress(ErasureProgress progress) {
             if (!responses.isCancelled()) {
-                responses.onNext(EraseRecordsResponse.newBuilder()
-                        .setProgress(ErasureProgress.newBuilder()
-                                .setPartitionsDone(progress.partitionsDone())
-                                .setPartitions(progress.partitions())
-                                .setRecords(progress.records())
-                                .setReplicasDone(progress.replicasDone())
-                                .setReplicas(progress.replicas()))
-                        .build());
+                responses.onNext(
+                        EraseRecordsResponse.newBuilder().setProgress(progress).build());
             }
         }
 

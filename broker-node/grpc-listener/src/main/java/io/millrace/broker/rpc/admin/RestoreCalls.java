@@ -12,11 +12,11 @@ import io.millrace.error.ErrorCode;
 import io.millrace.tiered.TieredStorage;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.tiered.repository.StoreFaults;
-import io.millrace.tiered.restore.RestorePlan;
-import io.millrace.tiered.restore.RestoreProgress;
 import io.millrace.tiered.restore.RestoreRequest;
 import io.millrace.v1.RestoreBackupRequest;
 import io.millrace.v1.RestoreBackupResponse;
+import io.millrace.v1.RestoreStatus;
+import io.millrace.v1.RestoreSummary;
 import io.millrace.v1.VerifyBackupRequest;
 import io.millrace.v1.VerifyBackupResponse;
 import java.time.Instant;
@@ -32,11 +32,9 @@ record RestoreCalls(TieredStorage storage, Errors errors, Gate gate) {
         try {
             Caller caller = Callers.current();
             RestoreRequest request = request(caller, wire);
-            RestorePlan plan =
+            RestoreSummary plan =
                     wire.getDryRun() ? storage.planRestore(caller, request) : storage.startRestore(caller, request);
-            responses.onNext(RestoreBackupResponse.newBuilder()
-                    .setPlan(BackupWire.plan(plan))
-                    .build());
+            responses.onNext(RestoreBackupResponse.newBuilder().setPlan(plan).build());
             if (!wire.getDryRun()) {
                 follow(caller, responses);
             }
@@ -53,11 +51,9 @@ record RestoreCalls(TieredStorage storage, Errors errors, Gate gate) {
         responses.setOnCancelHandler(() -> {});
         Unary.answer(responses, errors, () -> {
             Instant at = wire.hasAtMillis() ? Instant.ofEpochMilli(wire.getAtMillis()) : null;
-            RestorePlan result = storage.verify(
+            RestoreSummary result = storage.verify(
                     Callers.current(), wire.getRepository(), at, (bytes, total) -> report(responses, bytes, total));
-            return VerifyBackupResponse.newBuilder()
-                    .setResult(BackupWire.plan(result))
-                    .build();
+            return VerifyBackupResponse.newBuilder().setResult(result).build();
         });
     }
 
@@ -99,14 +95,13 @@ record RestoreCalls(TieredStorage storage, Errors errors, Gate gate) {
         // The cancel handler of the observer would run only after the call has returned.
         CountDownLatch cancelled = new CountDownLatch(1);
         Context.current().addListener(context -> cancelled.countDown(), Runnable::run);
-        RestoreProgress sent = null;
+        RestoreStatus sent = null;
         do {
-            RestoreProgress now = storage.restoreProgress(caller).orElseThrow();
-            boolean hasEnded = now.state() != RestoreProgress.State.RUNNING;
+            RestoreStatus now = storage.restoreProgress(caller).orElseThrow();
+            boolean hasEnded = now.getState() != RestoreStatus.State.RUNNING;
             if (hasEnded || (!now.equals(sent) && responses.isReady())) {
-                responses.onNext(RestoreBackupResponse.newBuilder()
-                        .setProgress(BackupWire.progress(now))
-                        .build());
+                responses.onNext(
+                        RestoreBackupResponse.newBuilder().setProgress(now).build());
                 sent = now;
             }
             if (hasEnded) {
