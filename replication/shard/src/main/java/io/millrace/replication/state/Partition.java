@@ -68,22 +68,10 @@ public record Partition(
 
     /** Returns the partition after its oldest extents were dropped. */
     public Partition without(long newLogStart, long droppedRecords, long droppedBytes) {
-        return new Partition(
-                id,
-                handle,
-                epochBase,
-                firstOffset,
-                newLogStart,
-                logEnd,
-                lastStableOffset,
-                records - droppedRecords,
-                bytes - droppedBytes,
-                leaderEpoch,
-                maxTimestamp,
-                checksum,
-                checksumFrom,
-                markers,
-                write);
+        return copy().logStart(newLogStart)
+                .records(records - droppedRecords)
+                .bytes(bytes - droppedBytes)
+                .build();
     }
 
     /** Returns whether an open transaction has records in the partition. */
@@ -103,98 +91,27 @@ public record Partition(
 
     /** Returns the partition with more imported batches, which end at an offset. */
     public Partition extendedTo(long end, long addedRecords, long addedBytes) {
-        return new Partition(
-                id,
-                handle,
-                epochBase,
-                firstOffset,
-                logStart,
-                end,
-                end,
-                records + addedRecords,
-                bytes + addedBytes,
-                leaderEpoch,
-                maxTimestamp,
-                checksum,
-                checksumFrom,
-                markers,
-                write);
+        return copy().logEnd(end)
+                .lastStableOffset(end)
+                .records(records + addedRecords)
+                .bytes(bytes + addedBytes)
+                .build();
     }
 
     public Partition withId(PartitionId next) {
-        return new Partition(
-                next,
-                handle,
-                epochBase,
-                firstOffset,
-                logStart,
-                logEnd,
-                lastStableOffset,
-                records,
-                bytes,
-                leaderEpoch,
-                maxTimestamp,
-                checksum,
-                checksumFrom,
-                markers,
-                write);
+        return copy().id(next).build();
     }
 
     public Partition withEpochBase(int base) {
-        return new Partition(
-                id,
-                handle,
-                base,
-                firstOffset,
-                logStart,
-                logEnd,
-                lastStableOffset,
-                records,
-                bytes,
-                leaderEpoch,
-                maxTimestamp,
-                checksum,
-                checksumFrom,
-                markers,
-                write);
+        return copy().epochBase(base).build();
     }
 
     public Partition with(WriteState next) {
-        return new Partition(
-                id,
-                handle,
-                epochBase,
-                firstOffset,
-                logStart,
-                logEnd,
-                lastStableOffset,
-                records,
-                bytes,
-                leaderEpoch,
-                maxTimestamp,
-                checksum,
-                checksumFrom,
-                markers,
-                next);
+        return copy().write(next).build();
     }
 
     public Partition withLastStableOffset(long offset) {
-        return new Partition(
-                id,
-                handle,
-                epochBase,
-                firstOffset,
-                logStart,
-                logEnd,
-                offset,
-                records,
-                bytes,
-                leaderEpoch,
-                maxTimestamp,
-                checksum,
-                checksumFrom,
-                markers,
-                write);
+        return copy().lastStableOffset(offset).build();
     }
 
     /**
@@ -237,6 +154,81 @@ public record Partition(
 
         MarkerBounds after(long offset, boolean aborts) {
             return new MarkerBounds(offset == end ? runStart : offset, offset + 1, aborts ? offset + 1 : abortedEnd);
+        }
+    }
+
+    private Builder copy() {
+        return new Builder();
+    }
+
+    /** Copies this partition, and replaces some of its components. */
+    private final class Builder {
+        private PartitionId id = Partition.this.id;
+        private int epochBase = Partition.this.epochBase;
+        private long logStart = Partition.this.logStart;
+        private long logEnd = Partition.this.logEnd;
+        private long lastStableOffset = Partition.this.lastStableOffset;
+        private long records = Partition.this.records;
+        private long bytes = Partition.this.bytes;
+        private WriteState write = Partition.this.write;
+
+        Builder id(PartitionId value) {
+            id = value;
+            return this;
+        }
+
+        Builder epochBase(int value) {
+            epochBase = value;
+            return this;
+        }
+
+        Builder logStart(long value) {
+            logStart = value;
+            return this;
+        }
+
+        Builder logEnd(long value) {
+            logEnd = value;
+            return this;
+        }
+
+        Builder lastStableOffset(long value) {
+            lastStableOffset = value;
+            return this;
+        }
+
+        Builder records(long value) {
+            records = value;
+            return this;
+        }
+
+        Builder bytes(long value) {
+            bytes = value;
+            return this;
+        }
+
+        Builder write(WriteState value) {
+            write = value;
+            return this;
+        }
+
+        Partition build() {
+            return new Partition(
+                    id,
+                    handle,
+                    epochBase,
+                    firstOffset,
+                    logStart,
+                    logEnd,
+                    lastStableOffset,
+                    records,
+                    bytes,
+                    leaderEpoch,
+                    maxTimestamp,
+                    checksum,
+                    checksumFrom,
+                    markers,
+                    write);
         }
     }
 }

@@ -164,60 +164,23 @@ public record Topic(
     }
 
     public Topic withState(State next) {
-        return with(next, partitions, features, queues);
+        return copy().state(next).build();
     }
 
     public Topic withConfig(Map<String, String> next, Map<String, String> foreign) {
-        return new Topic(
-                id,
-                namespace,
-                name,
-                state,
-                placement,
-                replication,
-                partitions,
-                next,
-                foreign,
-                features,
-                queues,
-                affinity,
-                mode);
+        return copy().config(next).foreignConfig(foreign).build();
     }
 
     public Topic withAffinity(Affinity next) {
-        return new Topic(
-                id,
-                namespace,
-                name,
-                state,
-                placement,
-                replication,
-                partitions,
-                config,
-                foreignConfig,
-                features,
-                queues,
-                next,
-                mode);
+        return copy().affinity(next).build();
     }
 
     /** When a topic ceases to be a mirror, its copied queues become its own. */
     public Topic withMode(TopicMode next) {
         boolean isCopied = next.isMirrored() || next.isPromoting();
-        return new Topic(
-                id,
-                namespace,
-                name,
-                state,
-                placement,
-                replication,
-                partitions,
-                config,
-                foreignConfig,
-                features,
-                isCopied ? queues : Maps.transformValues(queues, queue -> queue.withMirrored(false)),
-                affinity,
-                next);
+        return copy().queues(isCopied ? queues : Maps.transformValues(queues, queue -> queue.withMirrored(false)))
+                .mode(next)
+                .build();
     }
 
     /** Returns null if the topic has never been a mirror. */
@@ -226,7 +189,7 @@ public record Topic(
     }
 
     public Topic withPartitions(List<Partition> next) {
-        return with(state, next, features, queues);
+        return copy().partitions(next).build();
     }
 
     /** A topic that was created with its queue cannot have been colocated, so it may move whatever its age. */
@@ -280,59 +243,30 @@ public record Topic(
         return partitions.stream().map(Partition::keys).toList();
     }
 
-    private Topic with(
-            State nextState,
-            List<Partition> nextPartitions,
-            List<String> nextFeatures,
-            Map<String, QueueEntry> nextQueues) {
-        return new Topic(
-                id,
-                namespace,
-                name,
-                nextState,
-                placement,
-                replication,
-                nextPartitions,
-                config,
-                foreignConfig,
-                nextFeatures,
-                nextQueues,
-                affinity,
-                mode);
-    }
-
     /** Returns the topic with more partitions, which shards have to create. */
     Topic growing(List<Partition> next) {
         Stream<String> kept = features.stream()
                 .filter(name -> name.startsWith(Feature.FORMER_ID.stored) || name.startsWith(Feature.READ_BY.stored));
-        return with(
-                state,
-                next,
-                Stream.concat(kept, Stream.of(Feature.GROWING.stored)).toList(),
-                queues);
+        return copy().partitions(next)
+                .features(Stream.concat(kept, Stream.of(Feature.GROWING.stored)).toList())
+                .build();
     }
 
     /** Returns the new topic as LIVE with its only queue. Its partition is not created yet. */
     Topic declared(QueueEntry queue) {
-        return with(State.LIVE, partitions, featuresWith(Feature.GROWING.stored), Map.of(queue.name(), queue));
+        return copy().state(State.LIVE)
+                .features(featuresWith(Feature.GROWING.stored))
+                .queues(Map.of(queue.name(), queue))
+                .build();
     }
 
     /** Returns the topic of a backup under the id and name that it gets in a restore. */
     public Topic copiedAs(UUID nextId, QualifiedName nextName) {
-        return new Topic(
-                nextId,
-                nextName.namespace(),
-                nextName.name(),
-                state,
-                placement,
-                replication,
-                partitions,
-                config,
-                foreignConfig,
-                nextId.equals(id) ? features : featuresWith(Feature.FORMER_ID.stored + id),
-                queues,
-                affinity,
-                mode);
+        return copy().id(nextId)
+                .namespace(nextName.namespace())
+                .name(nextName.name())
+                .features(nextId.equals(id) ? features : featuresWith(Feature.FORMER_ID.stored + id))
+                .build();
     }
 
     /** Returns the ids that the topic had before restores. The indexes of packs may still have them. */
@@ -346,7 +280,7 @@ public record Topic(
     }
 
     public Topic withReadingLink(String link) {
-        return with(state, partitions, featuresWith(Feature.READ_BY.stored + link), queues);
+        return copy().features(featuresWith(Feature.READ_BY.stored + link)).build();
     }
 
     private Stream<String> valuesOf(Feature prefix) {
@@ -357,7 +291,9 @@ public record Topic(
 
     /** Returns the new topic as one whose partitions only a restore creates. */
     public Topic restoring() {
-        return with(State.CREATING, partitions, featuresWith(Feature.RESTORING.stored), queues);
+        return copy().state(State.CREATING)
+                .features(featuresWith(Feature.RESTORING.stored))
+                .build();
     }
 
     public boolean isRestoring() {
@@ -366,7 +302,9 @@ public record Topic(
 
     /** Returns the topic after a restore has written its partitions. */
     public Topic restored() {
-        return with(State.LIVE, partitions, featuresWithout(Feature.RESTORING), queues)
+        return copy().state(State.LIVE)
+                .features(featuresWithout(Feature.RESTORING))
+                .build()
                 .withMode(mode.restored());
     }
 
@@ -379,7 +317,8 @@ public record Topic(
     }
 
     Topic endingWith(QueueEntry queue) {
-        return with(state, partitions, featuresWith(Feature.ENDS_WITH.stored + queue.name()), queues);
+        return copy().features(featuresWith(Feature.ENDS_WITH.stored + queue.name()))
+                .build();
     }
 
     /** Whether the topic is deleted when this queue has drained. It stays if it has got another queue meanwhile. */
@@ -392,7 +331,10 @@ public record Topic(
 
     /** Returns the topic as DELETING, without its queue. */
     Topic dropped() {
-        return with(State.DELETING, partitions, List.of(Feature.DROPPED.stored), Map.of());
+        return copy().state(State.DELETING)
+                .features(List.of(Feature.DROPPED.stored))
+                .queues(Map.of())
+                .build();
     }
 
     /**
@@ -410,7 +352,9 @@ public record Topic(
 
     /** Returns the topic after its shards have created all partitions, and applied its mode. */
     Topic ready() {
-        return with(State.LIVE, partitions, featuresWithout(Feature.GROWING), queues)
+        return copy().state(State.LIVE)
+                .features(featuresWithout(Feature.GROWING))
+                .build()
                 .withMode(mode.applied());
     }
 
@@ -424,7 +368,7 @@ public record Topic(
     }
 
     public Topic withQueues(Map<String, QueueEntry> next) {
-        return with(state, partitions, features, next);
+        return copy().queues(next).build();
     }
 
     /** Returns the shards that contain records of the topic. */
@@ -445,5 +389,96 @@ public record Topic(
 
     public static String resource(String name, int partition) {
         return "topic/" + name + "/" + partition;
+    }
+
+    private Builder copy() {
+        return new Builder();
+    }
+
+    /** Copies this topic, and replaces some of its components. */
+    private final class Builder {
+        private UUID id = Topic.this.id;
+        private Namespace namespace = Topic.this.namespace;
+        private String name = Topic.this.name;
+        private State state = Topic.this.state;
+        private List<Partition> partitions = Topic.this.partitions;
+        private Map<String, String> config = Topic.this.config;
+        private Map<String, String> foreignConfig = Topic.this.foreignConfig;
+        private List<String> features = Topic.this.features;
+        private Map<String, QueueEntry> queues = Topic.this.queues;
+        private Affinity affinity = Topic.this.affinity;
+        private TopicMode mode = Topic.this.mode;
+
+        Builder id(UUID value) {
+            id = value;
+            return this;
+        }
+
+        Builder namespace(Namespace value) {
+            namespace = value;
+            return this;
+        }
+
+        Builder name(String value) {
+            name = value;
+            return this;
+        }
+
+        Builder state(State value) {
+            state = value;
+            return this;
+        }
+
+        Builder partitions(List<Partition> value) {
+            partitions = value;
+            return this;
+        }
+
+        Builder config(Map<String, String> value) {
+            config = value;
+            return this;
+        }
+
+        Builder foreignConfig(Map<String, String> value) {
+            foreignConfig = value;
+            return this;
+        }
+
+        Builder features(List<String> value) {
+            features = value;
+            return this;
+        }
+
+        Builder queues(Map<String, QueueEntry> value) {
+            queues = value;
+            return this;
+        }
+
+        Builder affinity(Affinity value) {
+            affinity = value;
+            return this;
+        }
+
+        Builder mode(TopicMode value) {
+            mode = value;
+            return this;
+        }
+
+        Topic build() {
+            return new Topic(
+                    id,
+                    namespace,
+                    name,
+                    state,
+                    placement,
+                    replication,
+                    partitions,
+                    config,
+                    foreignConfig,
+                    features,
+                    queues,
+                    affinity,
+                    mode);
+        }
     }
 }
