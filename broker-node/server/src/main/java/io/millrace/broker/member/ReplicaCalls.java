@@ -165,7 +165,7 @@ record ReplicaCalls(
     private void checkPlacement(int shard, boolean isToBeHere, long version, long deadlineNanos) {
         boolean isShown;
         try {
-            isShown = view.await(version, deadlineNanos - nanos.getAsLong());
+            isShown = view.await(version, deadlineNanos, nanos::getAsLong);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             isShown = false;

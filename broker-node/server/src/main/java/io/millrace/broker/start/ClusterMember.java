@@ -170,7 +170,7 @@ final class ClusterMember implements ClusterRole {
     @Override
     public MetadataShard metadata() {
         return MetadataShard.inCluster(
-                host.view(), this::changeAsLeader, router, CoreParts.METADATA_TIMEOUT, host.nanos());
+                host.view(), this::changeAsLeader, router, CoreParts.METADATA_TIMEOUT, router.clock());
     }
 
     @Override

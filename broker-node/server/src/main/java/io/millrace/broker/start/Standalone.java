@@ -92,7 +92,7 @@ record Standalone(Host host, OwnReplicas own, Router router, Semaphore metadataL
     @Override
     public MetadataShard metadata() {
         return MetadataShard.alone(
-                host.view(), Objects.requireNonNull(own.metadata()), CoreParts.METADATA_TIMEOUT, host.nanos());
+                host.view(), Objects.requireNonNull(own.metadata()), CoreParts.METADATA_TIMEOUT, router().clock());
     }
 
     @Override

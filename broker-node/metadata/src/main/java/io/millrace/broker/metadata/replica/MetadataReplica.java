@@ -2,6 +2,7 @@ package io.millrace.broker.metadata.replica;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.leader.CallClock;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.image.Formats;
@@ -25,10 +26,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -53,9 +54,10 @@ public final class MetadataReplica implements AutoCloseable {
     private final Lock placing = new ReentrantLock();
 
     private final ShardClock clock;
+    private final CallClock callClock;
 
     /** Proposes the entries of {@link #commands}. */
-    private final ThreadPoolExecutor proposer;
+    private final ExecutorService proposer;
 
     private final CommandQueue commands;
 
@@ -75,16 +77,41 @@ public final class MetadataReplica implements AutoCloseable {
             PartitionIndex index,
             Time time,
             Duration timeout) {
+        this(log, machine, index, time, timeout, System::nanoTime, newProposer());
+    }
+
+    /**
+     * @param callClock the clock on which callers wait
+     * @param proposer one thread, which {@link #close} shuts down
+     */
+    MetadataReplica(
+            ReplicatedLog<MetadataMachine.Applied> log,
+            MetadataMachine machine,
+            PartitionIndex index,
+            Time time,
+            Duration timeout,
+            CallClock callClock,
+            ExecutorService proposer) {
         this.log = log;
         this.machine = machine;
         this.index = index;
         this.timeout = timeout;
         this.clock = new ShardClock(machine.timeMicros(), TimeUnit.MILLISECONDS.toMicros(time.millis()), time::nanos);
         this.checkpointedIndex = index.applied().raftIndex();
-        this.proposer = new ThreadPoolExecutor(
+        this.callClock = callClock;
+        this.proposer = proposer;
+        this.commands = new CommandQueue(this::write, proposer);
+    }
+
+    private static ExecutorService newProposer() {
+        ThreadPoolExecutor proposer = new ThreadPoolExecutor(
                 1, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Threads.named("metadata-changes"));
         proposer.allowCoreThreadTimeOut(true);
-        this.commands = new CommandQueue(this::write, proposer);
+        return proposer;
+    }
+
+    CallClock callClock() {
+        return callClock;
     }
 
     private CompletableFuture<List<CommandQueue.Result>> write(MetadataEntry.Builder entry, long term) {
@@ -321,14 +348,15 @@ public final class MetadataReplica implements AutoCloseable {
 
     private MetadataChange await(CompletableFuture<MetadataChange> change) {
         try {
-            return change.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (TimeoutException e) {
+            if (callClock.await(change, timeout.toNanos())) {
+                return change.get();
+            }
+
             change.cancel(false); // if it still waits, it is left out
             throw Faults.unknown(
                     ErrorCode.UNKNOWN_OUTCOME,
                     "shard/0",
-                    "Timed out waiting for the metadata change to be committed; it may still be applied.",
-                    e);
+                    "Timed out waiting for the metadata change to be committed; it may still be applied.");
         } catch (ExecutionException e) {
             if (e.getCause() instanceof FaultException fault) {
                 throw new FaultException(fault.fault(), e);

@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.replica;
 
+import io.millrace.broker.leader.CallClock;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
@@ -24,7 +25,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 
 /**
  * Reads and changes the cluster's metadata, from any broker. Changes go to the leader of the metadata shard, on
@@ -42,7 +42,7 @@ public final class MetadataShard {
     private final Changes changes;
     private final PlacementChanges placementChanges;
     private final Duration timeout;
-    private final LongSupplier nanos;
+    private final CallClock clock;
 
     /** Sends a change to the leader. */
     private interface Changes {
@@ -55,27 +55,22 @@ public final class MetadataShard {
     }
 
     private MetadataShard(
-            MetadataView view,
-            Changes changes,
-            PlacementChanges placementChanges,
-            Duration timeout,
-            LongSupplier nanos) {
+            MetadataView view, Changes changes, PlacementChanges placementChanges, Duration timeout, CallClock clock) {
         this.view = view;
         this.changes = changes;
         this.placementChanges = placementChanges;
         this.timeout = timeout;
-        this.nanos = nanos;
+        this.clock = clock;
     }
 
     /** Returns the metadata of a standalone broker. Its replica leads, or there is no leader. */
-    public static MetadataShard alone(
-            MetadataView view, MetadataReplica replica, Duration timeout, LongSupplier nanos) {
+    public static MetadataShard alone(MetadataView view, MetadataReplica replica, Duration timeout, CallClock clock) {
         return new MetadataShard(
                 view,
                 (entry, deadline) -> replica.change(entry),
                 (entry, fingerprint, deadline) -> replica.changePlacement(entry, fingerprint),
                 timeout,
-                nanos);
+                clock);
     }
 
     /**
@@ -84,7 +79,7 @@ public final class MetadataShard {
      * @param local makes a change where this broker leads
      */
     public static MetadataShard inCluster(
-            MetadataView view, LocalChanges local, Router router, Duration timeout, LongSupplier nanos) {
+            MetadataView view, LocalChanges local, Router router, Duration timeout, CallClock clock) {
         CallPolicy forClients = CallPolicy.FAILOVER.withSearchTimeout(Duration.ofNanos(SEARCH_NANOS));
         Changes changes = (entry, deadline) -> router.await(
                 deadline,
@@ -104,7 +99,7 @@ public final class MetadataShard {
                 PeerServiceGrpc.getChangeMetadataMethod(),
                 request(entry).setPlacementFingerprint(fingerprint).build(),
                 deadline));
-        return new MetadataShard(view, changes, placementChanges, timeout, nanos);
+        return new MetadataShard(view, changes, placementChanges, timeout, clock);
     }
 
     private static ChangeMetadataRequest.Builder request(MetadataEntry.Builder entry) {
@@ -147,7 +142,7 @@ public final class MetadataShard {
 
     /** Returns the same metadata with changes that are made in one attempt, and never at another broker. */
     MetadataShard changedBy(LocalChanges local, PlacementChanges localPlacement) {
-        return new MetadataShard(view, (entry, deadline) -> local.change(entry), localPlacement, timeout, nanos);
+        return new MetadataShard(view, (entry, deadline) -> local.change(entry), localPlacement, timeout, clock);
     }
 
     public ClusterImage image() {
@@ -196,7 +191,7 @@ public final class MetadataShard {
     public long takeProducerIds(int count) {
         var entry = MetadataEntry.newBuilder()
                 .setTakeProducerIds(TakeProducerIds.newBuilder().setCount(count));
-        return changes.make(entry, nanos.getAsLong() + timeout.toNanos()).producerIds();
+        return changes.make(entry, clock.getAsLong() + timeout.toNanos()).producerIds();
     }
 
     /** Makes a change, and returns an image that contains it. */
@@ -207,13 +202,13 @@ public final class MetadataShard {
 
     /** Makes a change, or a list of changes, and waits until this broker shows it. */
     MetadataChange submitAndAwait(MetadataEntry.Builder entry) {
-        long deadline = nanos.getAsLong() + timeout.toNanos();
+        long deadline = clock.getAsLong() + timeout.toNanos();
         return shown(changes.make(entry, deadline), deadline);
     }
 
     /** Makes a change as {@link #change} does, unless the placement has another fingerprint. Returns whether it did. */
     boolean changePlacement(MetadataEntry.Builder entry, long fingerprint) {
-        long deadline = nanos.getAsLong() + timeout.toNanos();
+        long deadline = clock.getAsLong() + timeout.toNanos();
         MetadataChange change;
         try {
             change = placementChanges.make(entry, fingerprint, deadline);
@@ -233,7 +228,7 @@ public final class MetadataShard {
 
     /** Waits briefly until this broker shows a later version. */
     void awaitNewerThan(ClusterImage image) {
-        var unused = await(image.version() + 1, nanos.getAsLong() + SEARCH_NANOS);
+        var unused = await(image.version() + 1, clock.getAsLong() + SEARCH_NANOS);
     }
 
     private MetadataChange shown(MetadataChange change, long deadlineNanos) {
@@ -248,7 +243,7 @@ public final class MetadataShard {
 
     private boolean await(long version, long deadlineNanos) {
         try {
-            return view.await(version, deadlineNanos - nanos.getAsLong());
+            return view.await(version, deadlineNanos, clock);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw Faults.unknown(

@@ -6,7 +6,7 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Leadership;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -21,7 +21,7 @@ public final class MetadataTerm {
     private final MetadataReplica replica;
     private final long number;
     private final MetadataShard metadata;
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
     MetadataTerm(MetadataReplica replica, long number, MetadataShard shared, LongConsumer awaitShown) {
         this.replica = replica;
@@ -53,12 +53,12 @@ public final class MetadataTerm {
 
     public boolean isCurrent() {
         Leadership leadership = replica.leadership();
-        return ended.getCount() > 0 && leadership.leading() && leadership.term() == number;
+        return !ended.isDone() && leadership.leading() && leadership.term() == number;
     }
 
     /** Ends the work that uses this object, even if the broker still leads. */
     public void end() {
-        ended.countDown();
+        ended.complete(true);
     }
 
     /** Throws NOT_LEADER if the term has ended. */
@@ -75,7 +75,7 @@ public final class MetadataTerm {
     /** Waits for a time, or until {@link #end}. Then it does the {@link #check}. */
     public void pause(long nanos) {
         try {
-            var unused = ended.await(nanos, TimeUnit.NANOSECONDS);
+            var unused = replica.callClock().await(ended, nanos);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw Faults.failed(ErrorCode.STOPPING, "shard/0", "The broker is stopping.", e);

@@ -1,23 +1,20 @@
 package io.millrace.broker.metadata.replica;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.leader.CallClock;
 import io.millrace.broker.metadata.image.ClusterImage;
-import java.util.concurrent.locks.Condition;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The newest metadata that this broker has received, from its own replica or from the leader, whichever is newer. Its
  * version never decreases. Thread safe.
  */
 public final class MetadataView {
-    private final ReentrantLock lock = new ReentrantLock();
-    private final Condition advanced = lock.newCondition();
     private final Runnable onAdvance;
 
-    @GuardedBy("lock")
-    private ClusterImage guarded = ClusterImage.EMPTY;
+    private volatile Version current = new Version(ClusterImage.EMPTY, new CompletableFuture<>());
 
-    private volatile ClusterImage image = ClusterImage.EMPTY;
+    /** @param replaced completes when there is a newer image */
+    private record Version(ClusterImage image, CompletableFuture<Boolean> replaced) {}
 
     /** @param onAdvance called after each change, on the thread that offered the image: must not block */
     public MetadataView(Runnable onAdvance) {
@@ -25,36 +22,28 @@ public final class MetadataView {
     }
 
     public ClusterImage image() {
-        return image;
+        return current.image();
     }
 
     /** Replaces the image if the offered one is newer. */
     public void offer(ClusterImage offered) {
-        lock.lock();
-        try {
-            if (offered.version() <= guarded.version()) {
+        synchronized (this) {
+            Version last = current;
+            if (offered.version() <= last.image().version()) {
                 return;
             }
-            guarded = offered;
-            image = offered;
-            advanced.signalAll();
-        } finally {
-            lock.unlock();
+            current = new Version(offered, new CompletableFuture<>());
+            last.replaced().complete(true);
         }
         onAdvance.run();
     }
 
-    /** Waits until the image has a version, or until the timeout; returns whether it has. */
-    public boolean await(long version, long timeoutNanos) throws InterruptedException {
-        lock.lock();
-        try {
-            long left = timeoutNanos;
-            while (guarded.version() < version && left > 0) {
-                left = advanced.awaitNanos(left);
-            }
-            return guarded.version() >= version;
-        } finally {
-            lock.unlock();
+    /** Waits until the image has a version, or until the deadline; returns whether it has. */
+    public boolean await(long version, long deadlineNanos, CallClock clock) throws InterruptedException {
+        Version seen = current;
+        while (seen.image().version() < version && clock.await(seen.replaced(), deadlineNanos - clock.getAsLong())) {
+            seen = current;
         }
+        return image().version() >= version;
     }
 }

@@ -130,6 +130,14 @@ public final class SimulatedNetwork implements AutoCloseable {
         }
 
         @Override
+        public boolean await(CompletableFuture<?> future, long timeoutNanos) {
+            if (!future.isDone() && timeoutNanos > 0) {
+                tasks.await(CompletableFuture.anyOf(future, after(timeoutNanos)));
+            }
+            return future.isDone();
+        }
+
+        @Override
         public <Q, A> CompletableFuture<A> call(
                 int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
             CompletableFuture<A> response = new CompletableFuture<>();
