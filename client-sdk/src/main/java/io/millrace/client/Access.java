@@ -1,7 +1,22 @@
 package io.millrace.client;
 
+import static io.millrace.v1.AccessServiceGrpc.getAlterUserMethod;
+import static io.millrace.v1.AccessServiceGrpc.getChangeRulesMethod;
+import static io.millrace.v1.AccessServiceGrpc.getCreateTokenMethod;
+import static io.millrace.v1.AccessServiceGrpc.getCreateUserMethod;
+import static io.millrace.v1.AccessServiceGrpc.getDeleteUserMethod;
+import static io.millrace.v1.AccessServiceGrpc.getExplainAccessMethod;
+import static io.millrace.v1.AccessServiceGrpc.getListRulesMethod;
+import static io.millrace.v1.AccessServiceGrpc.getListTokensMethod;
+import static io.millrace.v1.AccessServiceGrpc.getListUnreadyClientsMethod;
+import static io.millrace.v1.AccessServiceGrpc.getListUsersMethod;
+import static io.millrace.v1.AccessServiceGrpc.getLoginMethod;
+import static io.millrace.v1.AccessServiceGrpc.getLogoutMethod;
+import static io.millrace.v1.AccessServiceGrpc.getRevokeTokenMethod;
+import static io.millrace.v1.AccessServiceGrpc.getWhoAmIMethod;
+
 import io.millrace.client.cluster.ClusterView;
-import io.millrace.client.transport.AccessCalls;
+import io.millrace.client.transport.Unary;
 import io.millrace.v1.AlterUserRequest;
 import io.millrace.v1.ChangeRulesRequest;
 import io.millrace.v1.CreateTokenRequest;
@@ -163,18 +178,18 @@ public final class Access {
     /** Exchanges a password for a token. This client does not use the token; pass it to a new client. */
     public Login login(String user, String password) {
         var response = brokers.call(
-                AccessCalls.LOGIN,
+                Unary.of(getLoginMethod()),
                 LoginRequest.newBuilder().setUser(user).setPassword(password).build());
         return new Login(response.getToken(), Instant.ofEpochMilli(response.getExpiresMillis()));
     }
 
     /** Revokes this client's token. */
     public void logout() {
-        brokers.call(AccessCalls.LOGOUT, LogoutRequest.getDefaultInstance());
+        brokers.call(Unary.of(getLogoutMethod()), LogoutRequest.getDefaultInstance());
     }
 
     public Identity whoAmI() {
-        var response = brokers.call(AccessCalls.WHO_AM_I, WhoAmIRequest.getDefaultInstance());
+        var response = brokers.call(Unary.of(getWhoAmIMethod()), WhoAmIRequest.getDefaultInstance());
         return new Identity(
                 response.getUser(),
                 response.getRolesList(),
@@ -192,7 +207,7 @@ public final class Access {
     public User createUser(
             String name, Method method, @Nullable String password, Collection<String> roles, boolean isAdministrator) {
         return AccessWire.user(brokers.call(
-                        AccessCalls.CREATE_USER,
+                        Unary.of(getCreateUserMethod()),
                         CreateUserRequest.newBuilder()
                                 .setName(name)
                                 .setMethod(AccessWire.method(method))
@@ -243,18 +258,21 @@ public final class Access {
     }
 
     private UserDescription alter(AlterUserRequest.Builder request) {
-        return brokers.call(AccessCalls.ALTER_USER, request.build()).getUser();
+        return brokers.call(Unary.of(getAlterUserMethod()), request.build()).getUser();
     }
 
     /** Deletes a user with its tokens and ALLOW rules. Its DENY rules and certificate revocations are kept. */
     public void deleteUser(String name) {
         brokers.call(
-                AccessCalls.DELETE_USER,
+                Unary.of(getDeleteUserMethod()),
                 DeleteUserRequest.newBuilder().setName(name).build());
     }
 
     public List<User> users() {
-        return brokers.call(AccessCalls.LIST_USERS, ListUsersRequest.getDefaultInstance()).getUsersList().stream()
+        return brokers
+                .call(Unary.of(getListUsersMethod()), ListUsersRequest.getDefaultInstance())
+                .getUsersList()
+                .stream()
                 .map(AccessWire::user)
                 .toList();
     }
@@ -277,7 +295,7 @@ public final class Access {
      */
     public Login createToken(String user, String name, Duration lifetime, String currentPassword) {
         var response = brokers.call(
-                AccessCalls.CREATE_TOKEN,
+                Unary.of(getCreateTokenMethod()),
                 CreateTokenRequest.newBuilder()
                         .setUser(user)
                         .setName(name)
@@ -291,7 +309,7 @@ public final class Access {
     /** Revokes a token by its id, as returned by {@link #tokens}. */
     public void revokeToken(String id) {
         brokers.call(
-                AccessCalls.REVOKE_TOKEN,
+                Unary.of(getRevokeTokenMethod()),
                 RevokeTokenRequest.newBuilder().setId(id).build());
     }
 
@@ -299,7 +317,7 @@ public final class Access {
     public List<Token> tokens(String user) {
         return brokers
                 .call(
-                        AccessCalls.LIST_TOKENS,
+                        Unary.of(getListTokensMethod()),
                         ListTokensRequest.newBuilder().setUser(user).build())
                 .getTokensList()
                 .stream()
@@ -309,7 +327,7 @@ public final class Access {
 
     public void addRules(Collection<Rule> rules) {
         brokers.call(
-                AccessCalls.CHANGE_RULES,
+                Unary.of(getChangeRulesMethod()),
                 ChangeRulesRequest.newBuilder()
                         .addAllAdd(rules.stream().map(AccessWire::rule).toList())
                         .build());
@@ -318,7 +336,7 @@ public final class Access {
     /** Removes exactly these rules. Other rules that grant the same access are kept. */
     public void removeRules(Collection<Rule> rules) {
         brokers.call(
-                AccessCalls.CHANGE_RULES,
+                Unary.of(getChangeRulesMethod()),
                 ChangeRulesRequest.newBuilder()
                         .addAllRemove(rules.stream().map(AccessWire::rule).toList())
                         .build());
@@ -326,7 +344,10 @@ public final class Access {
 
     /** Lists the ACL rules of all namespaces that the caller may describe. */
     public List<Rule> rules() {
-        return brokers.call(AccessCalls.LIST_RULES, ListRulesRequest.getDefaultInstance()).getRulesList().stream()
+        return brokers
+                .call(Unary.of(getListRulesMethod()), ListRulesRequest.getDefaultInstance())
+                .getRulesList()
+                .stream()
                 .map(AccessWire::rule)
                 .toList();
     }
@@ -334,7 +355,7 @@ public final class Access {
     /** Returns whether a user is authorized for an operation, and the matching rule. */
     public Decision explain(String user, Operation operation, Kind kind, String name) {
         var response = brokers.call(
-                AccessCalls.EXPLAIN_ACCESS,
+                Unary.of(getExplainAccessMethod()),
                 ExplainAccessRequest.newBuilder()
                         .setUser(user)
                         .setOperation(AccessWire.operation(operation))
@@ -353,6 +374,6 @@ public final class Access {
      */
     public UnreadyClients unreadyClients() {
         return AccessWire.unready(
-                brokers.call(AccessCalls.LIST_UNREADY_CLIENTS, ListUnreadyClientsRequest.getDefaultInstance()));
+                brokers.call(Unary.of(getListUnreadyClientsMethod()), ListUnreadyClientsRequest.getDefaultInstance()));
     }
 }

@@ -1,10 +1,27 @@
 package io.millrace.client;
 
+import static io.millrace.v1.AdminServiceGrpc.getAddPartitionsMethod;
+import static io.millrace.v1.AdminServiceGrpc.getAlterTopicConfigMethod;
+import static io.millrace.v1.AdminServiceGrpc.getCanStopBrokerMethod;
+import static io.millrace.v1.AdminServiceGrpc.getChangeBrokerMethod;
+import static io.millrace.v1.AdminServiceGrpc.getCreateTopicMethod;
+import static io.millrace.v1.AdminServiceGrpc.getDeleteTopicMethod;
+import static io.millrace.v1.AdminServiceGrpc.getDescribeClusterMethod;
+import static io.millrace.v1.AdminServiceGrpc.getDescribeTopicMethod;
+import static io.millrace.v1.AdminServiceGrpc.getEraseRecordsMethod;
+import static io.millrace.v1.AdminServiceGrpc.getFinalizeFormatsMethod;
+import static io.millrace.v1.AdminServiceGrpc.getListTopicsMethod;
+import static io.millrace.v1.AdminServiceGrpc.getReadHistoryMethod;
+import static io.millrace.v1.AdminServiceGrpc.getSetReplicationMethod;
+import static io.millrace.v1.AdminServiceGrpc.getSetTopicReadOnlyMethod;
+import static io.millrace.v1.AdminServiceGrpc.getTrimTopicMethod;
+import static io.millrace.v1.AdminServiceGrpc.getVerifyReplicasMethod;
+import static io.millrace.v1.BrokerServiceGrpc.getDescribeBrokerMethod;
+import static io.millrace.v1.FetchServiceGrpc.getListOffsetsMethod;
+
 import com.google.protobuf.ByteString;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.PartitionCalls;
-import io.millrace.client.transport.ManagementCalls;
-import io.millrace.client.transport.MirrorCalls;
 import io.millrace.client.transport.ServerStream;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
@@ -103,7 +120,8 @@ public final class Admin {
         if (!topic.hasDefaultPlacement()) {
             request.setPlacement(Wire.placement(topic.placement())).setExplicitPlacement(true);
         }
-        return Wire.topic(brokers.call(Unary.CREATE_TOPIC, request.build()).getTopic());
+        return Wire.topic(
+                brokers.call(Unary.of(getCreateTopicMethod()), request.build()).getTopic());
     }
 
     /** Returns all topics, sorted by name, without the offsets and sizes of their partitions. */
@@ -112,7 +130,7 @@ public final class Admin {
         ListTopicsRequest.Builder request = ListTopicsRequest.newBuilder().setPageSize(TOPICS_PER_PAGE);
         ListTopicsResponse page;
         do {
-            page = brokers.call(Unary.LIST_TOPICS, request.build());
+            page = brokers.call(Unary.of(getListTopicsMethod()), request.build());
             page.getTopicsList().forEach(topic -> all.add(Wire.topic(topic)));
             if (page.getHasMore()) { // a broker without support for pages returns all topics
                 request.setAfter(all.get(all.size() - 1).name());
@@ -126,13 +144,14 @@ public final class Admin {
     public TopicDescription describeTopic(String name) {
         DescribeTopicRequest request =
                 DescribeTopicRequest.newBuilder().setName(name).build();
-        return Wire.topic(brokers.call(Unary.DESCRIBE_TOPIC, request).getTopic());
+        return Wire.topic(
+                brokers.call(Unary.of(getDescribeTopicMethod()), request).getTopic());
     }
 
     /** Permanently deletes a topic and its records. */
     public void deleteTopic(String name) {
         brokers.call(
-                Unary.DELETE_TOPIC,
+                Unary.of(getDeleteTopicMethod()),
                 DeleteTopicRequest.newBuilder().setName(name).build());
         cluster.forget(name);
     }
@@ -149,7 +168,8 @@ public final class Admin {
                 .putAllSet(set)
                 .addAllReset(reset)
                 .build();
-        return Wire.topic(brokers.call(Unary.ALTER_TOPIC_CONFIG, request).getTopic());
+        return Wire.topic(
+                brokers.call(Unary.of(getAlterTopicConfigMethod()), request).getTopic());
     }
 
     /**
@@ -161,8 +181,8 @@ public final class Admin {
     public TopicDescription addPartitions(String name, int count) {
         AddPartitionsRequest request =
                 AddPartitionsRequest.newBuilder().setName(name).setCount(count).build();
-        TopicDescription topic =
-                Wire.topic(brokers.call(Unary.ADD_PARTITIONS, request).getTopic());
+        TopicDescription topic = Wire.topic(
+                brokers.call(Unary.of(getAddPartitionsMethod()), request).getTopic());
         cluster.forget(name);
         return topic;
     }
@@ -170,8 +190,8 @@ public final class Admin {
     /** Makes a topic refuse new records, or accept them again. Open transactions can still end. Idempotent. */
     public TopicDescription setReadOnly(String name, boolean readOnly) {
         var request = SetTopicReadOnlyRequest.newBuilder().setName(name).setReadOnly(readOnly);
-        return Wire.topic(
-                brokers.call(MirrorCalls.SET_READ_ONLY, request.build()).getTopic());
+        return Wire.topic(brokers.call(Unary.of(getSetTopicReadOnlyMethod()), request.build())
+                .getTopic());
     }
 
     /**
@@ -187,7 +207,7 @@ public final class Admin {
         starts.forEach((partition, start) ->
                 request.addPartitionsBuilder().setPartition(partition).setLogStart(start));
         SortedMap<Integer, Long> begun = new TreeMap<>();
-        brokers.call(Unary.TRIM_TOPIC, request.build())
+        brokers.call(Unary.of(getTrimTopicMethod()), request.build())
                 .getPartitionsList()
                 .forEach(one -> begun.put(one.getPartition(), one.getLogStart()));
         return begun;
@@ -196,14 +216,14 @@ public final class Admin {
     /** Describes the brokers, shards, replicas and health of the cluster. Takes a second if a broker is unreachable. */
     public ClusterDescription describeCluster() {
         return Wire.cluster(brokers.call(
-                Unary.DESCRIBE_CLUSTER,
+                Unary.of(getDescribeClusterMethod()),
                 DescribeClusterRequest.newBuilder().setWithHealth(true).build()));
     }
 
     /** Describes the version, listeners and settings of a broker. */
     public BrokerDetails describeBroker(int broker) {
         var request = DescribeBrokerRequest.newBuilder().setBroker(broker).build();
-        return BrokerWire.decode(brokers.call(ManagementCalls.DESCRIBE_BROKER, request));
+        return BrokerWire.decode(brokers.call(Unary.of(getDescribeBrokerMethod()), request));
     }
 
     /**
@@ -214,7 +234,7 @@ public final class Admin {
      */
     public FigureHistory history(Collection<String> figures, Collection<String> of) {
         ReadHistoryResponse answer = brokers.call(
-                Unary.READ_HISTORY,
+                Unary.of(getReadHistoryMethod()),
                 ReadHistoryRequest.newBuilder()
                         .addAllFigures(figures)
                         .addAllOf(of)
@@ -234,7 +254,7 @@ public final class Admin {
      */
     public void verifyReplicas(Verification.Request request, Verification.Listener listener) {
         brokers.stream(
-                ServerStream.VERIFY_REPLICAS,
+                ServerStream.of(getVerifyReplicasMethod()),
                 VerificationWire.request(request),
                 event -> VerificationWire.tell(event, listener));
     }
@@ -275,7 +295,7 @@ public final class Admin {
 
     private ErasureReceipt erase(EraseRecordsRequest request, Consumer<ErasureReceipt.Progress> listener) {
         AtomicReference<ErasureReceipt> receipt = new AtomicReference<>();
-        brokers.stream(ServerStream.ERASE_RECORDS, request, event -> {
+        brokers.stream(ServerStream.of(getEraseRecordsMethod()), request, event -> {
             if (event.hasProgress()) {
                 listener.accept(ErasureWire.progress(event.getProgress()));
             } else if (event.hasReceipt()) {
@@ -300,7 +320,7 @@ public final class Admin {
      */
     public StopAssessment canStopBroker(int broker) {
         CanStopBrokerResponse response = brokers.await(
-                Unary.CAN_STOP_BROKER,
+                Unary.of(getCanStopBrokerMethod()),
                 CanStopBrokerRequest.newBuilder().setBroker(broker).build(),
                 STOP_CHECK_TIMEOUT);
         return new StopAssessment(
@@ -338,7 +358,7 @@ public final class Admin {
     public List<ClusterDescription.Move> setReplication(int replication) {
         SetReplicationRequest request =
                 SetReplicationRequest.newBuilder().setReplication(replication).build();
-        return brokers.call(Unary.SET_REPLICATION, request).getMovesList().stream()
+        return brokers.call(Unary.of(getSetReplicationMethod()), request).getMovesList().stream()
                 .map(Wire::move)
                 .toList();
     }
@@ -365,7 +385,7 @@ public final class Admin {
      */
     public void revokeCertificates(int broker, Instant before) {
         brokers.call(
-                Unary.CHANGE_BROKER,
+                Unary.of(getChangeBrokerMethod()),
                 ChangeBrokerRequest.newBuilder()
                         .setChange(BrokerChange.REVOKE_CERTIFICATES)
                         .setBroker(broker)
@@ -380,7 +400,7 @@ public final class Admin {
      * @return the new format version, as in {@link ClusterDescription#formats}
      */
     public int finalizeFormats() {
-        return brokers.call(Unary.FINALIZE_FORMATS, FinalizeFormatsRequest.getDefaultInstance())
+        return brokers.call(Unary.of(getFinalizeFormatsMethod()), FinalizeFormatsRequest.getDefaultInstance())
                 .getFormats();
     }
 
@@ -390,7 +410,7 @@ public final class Admin {
                 .setBroker(broker)
                 .setSuccessor(successor)
                 .build();
-        return brokers.call(Unary.CHANGE_BROKER, request).getMovesList().stream()
+        return brokers.call(Unary.of(getChangeBrokerMethod()), request).getMovesList().stream()
                 .map(Wire::move)
                 .toList();
     }
@@ -423,7 +443,7 @@ public final class Admin {
                     partitions,
                     TopicPartition::topic,
                     TopicPartition::partition,
-                    Unary.LIST_OFFSETS,
+                    Unary.of(getListOffsetsMethod()),
                     parts -> {
                         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
                         parts.forEach(each -> request.addQueries(OffsetQuery.newBuilder()

@@ -1,6 +1,12 @@
 package io.millrace.client;
 
-import io.millrace.client.transport.ManagementCalls;
+import static io.millrace.v1.ExchangeServiceGrpc.getDeclareAmqpQueueMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getDeleteAmqpQueueMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getGetMessagesMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getListAmqpQueuesMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getPurgeAmqpQueueMethod;
+
+import io.millrace.client.transport.Unary;
 import io.millrace.management.MessageRequest;
 import io.millrace.management.QueueDefinition;
 import io.millrace.management.QueueStatus;
@@ -29,7 +35,7 @@ public final class AmqpQueues {
     }
 
     private List<QueueStatus> list(ListAmqpQueuesRequest request) {
-        return brokers.call(ManagementCalls.LIST_AMQP_QUEUES, request).getQueuesList().stream()
+        return brokers.call(Unary.of(getListAmqpQueuesMethod()), request).getQueuesList().stream()
                 .map(DefinitionWire::decode)
                 .toList();
     }
@@ -43,7 +49,7 @@ public final class AmqpQueues {
         var request = DeclareAmqpQueueRequest.newBuilder()
                 .setQueue(DefinitionWire.encode(new QueueStatus(queue, null)))
                 .build();
-        return brokers.call(ManagementCalls.DECLARE_AMQP_QUEUE, request).getCreated();
+        return brokers.call(Unary.of(getDeclareAmqpQueueMethod()), request).getCreated();
     }
 
     /**
@@ -58,13 +64,13 @@ public final class AmqpQueues {
                 .setIfUnused(ifUnused)
                 .setIfEmpty(ifEmpty)
                 .build();
-        return brokers.call(ManagementCalls.DELETE_AMQP_QUEUE, request).getMessages();
+        return brokers.call(Unary.of(getDeleteAmqpQueueMethod()), request).getMessages();
     }
 
     /** Drops the ready messages, and returns their number. Unacked messages remain. */
     public long purge(String name) {
         var request = PurgeAmqpQueueRequest.newBuilder().setName(name).build();
-        return brokers.call(ManagementCalls.PURGE_AMQP_QUEUE, request).getMessages();
+        return brokers.call(Unary.of(getPurgeAmqpQueueMethod()), request).getMessages();
     }
 
     /**
@@ -72,7 +78,7 @@ public final class AmqpQueues {
      * responds, so use a worker for messages that must be processed.
      */
     public List<MessageRequest.Result> get(MessageRequest request) {
-        return brokers.call(ManagementCalls.GET_MESSAGES, MessageWire.encode(request)).getMessagesList().stream()
+        return brokers.call(Unary.of(getGetMessagesMethod()), MessageWire.encode(request)).getMessagesList().stream()
                 .map(MessageWire::decode)
                 .toList();
     }

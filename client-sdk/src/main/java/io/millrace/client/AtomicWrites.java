@@ -1,5 +1,7 @@
 package io.millrace.client;
 
+import static io.millrace.v1.ProduceServiceGrpc.getPublishMethod;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.client.cluster.ClusterView;
@@ -83,7 +85,7 @@ final class AtomicWrites {
                 .build();
         PublishResponse response;
         try {
-            response = calls.call(Unary.PUBLISH, whole, at.topic(), at.partition(), timeoutNanos);
+            response = calls.call(Unary.of(getPublishMethod()), whole, at.topic(), at.partition(), timeoutNanos);
         } catch (FaultException e) {
             if (e.fault().effect() != Effect.UNKNOWN) {
                 names.giveBack(numbered);

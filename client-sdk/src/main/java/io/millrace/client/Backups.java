@@ -1,6 +1,17 @@
 package io.millrace.client;
 
-import io.millrace.client.transport.BackupCalls;
+import static io.millrace.v1.BackupServiceGrpc.getCancelRestoreMethod;
+import static io.millrace.v1.BackupServiceGrpc.getCreateBackupMethod;
+import static io.millrace.v1.BackupServiceGrpc.getDescribeBackupMethod;
+import static io.millrace.v1.BackupServiceGrpc.getInitRepositoryMethod;
+import static io.millrace.v1.BackupServiceGrpc.getListRepositoriesMethod;
+import static io.millrace.v1.BackupServiceGrpc.getListRestorePointsMethod;
+import static io.millrace.v1.BackupServiceGrpc.getPruneBackupsMethod;
+import static io.millrace.v1.BackupServiceGrpc.getRestoreBackupMethod;
+import static io.millrace.v1.BackupServiceGrpc.getTestObjectStoreMethod;
+import static io.millrace.v1.BackupServiceGrpc.getVerifyBackupMethod;
+
+import io.millrace.client.transport.ServerStream;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.FaultException;
 import io.millrace.v1.BackupStatus;
@@ -198,13 +209,14 @@ public final class Backups {
 
     /** Requires the {@code monitor} permission on the cluster. */
     public Status status() {
-        return BackupWire.status(brokers.call(BackupCalls.DESCRIBE, DescribeBackupRequest.getDefaultInstance()));
+        return BackupWire.status(
+                brokers.call(Unary.of(getDescribeBackupMethod()), DescribeBackupRequest.getDefaultInstance()));
     }
 
     /** Returns the repositories in the object store, including those of other clusters. */
     public List<Repository> repositories() {
         return brokers
-                .call(BackupCalls.LIST_REPOSITORIES, ListRepositoriesRequest.getDefaultInstance())
+                .call(Unary.of(getListRepositoriesMethod()), ListRepositoriesRequest.getDefaultInstance())
                 .getRepositoriesList()
                 .stream()
                 .map(BackupWire::repository)
@@ -217,7 +229,7 @@ public final class Backups {
         ListRestorePointsRequest.Builder request =
                 ListRestorePointsRequest.newBuilder().setRepository(repository);
         do {
-            ListRestorePointsResponse page = brokers.call(BackupCalls.LIST_RESTORE_POINTS, request.build());
+            ListRestorePointsResponse page = brokers.call(Unary.of(getListRestorePointsMethod()), request.build());
             page.getRestorePointsList().forEach(point -> points.add(BackupWire.point(point)));
             request.setFromNumber(page.getNextNumber());
         } while (request.getFromNumber() > 0);
@@ -226,17 +238,17 @@ public final class Backups {
 
     /** Waits for a restore point that has every change before the call. */
     public Status create() {
-        return awaited(BackupCalls.CREATE, CreateBackupRequest.getDefaultInstance());
+        return awaited(Unary.of(getCreateBackupMethod()), CreateBackupRequest.getDefaultInstance());
     }
 
     /** Takes a restore point without erased records, and deletes all earlier ones. It takes minutes. */
     public Status prune() {
-        return awaited(BackupCalls.PRUNE, PruneBackupsRequest.getDefaultInstance());
+        return awaited(Unary.of(getPruneBackupsMethod()), PruneBackupsRequest.getDefaultInstance());
     }
 
     /** Continues in a new repository, after the cluster was fenced or its repository was lost. */
     public Status initRepository() {
-        return awaited(BackupCalls.INIT, InitRepositoryRequest.getDefaultInstance());
+        return awaited(Unary.of(getInitRepositoryMethod()), InitRepositoryRequest.getDefaultInstance());
     }
 
     /** The first call finds a broker. A failure is retried only within the client's usual timeout. */
@@ -268,7 +280,7 @@ public final class Backups {
             request.setAtMillis(at.toEpochMilli());
         }
         List<Restore.Plan> results = new ArrayList<>();
-        brokers.stream(BackupCalls.VERIFY, request.build(), response -> {
+        brokers.stream(ServerStream.of(getVerifyBackupMethod()), request.build(), response -> {
             if (response.hasResult()) {
                 results.add(BackupWire.plan(response.getResult()));
             } else if (response.hasProgress()) {
@@ -284,7 +296,7 @@ public final class Backups {
     public Restore.Plan plan(Restore restore) {
         List<Restore.Plan> plans = new ArrayList<>();
         brokers.stream(
-                BackupCalls.RESTORE,
+                ServerStream.of(getRestoreBackupMethod()),
                 BackupWire.request(restore).setDryRun(true).build(),
                 response -> plans.add(BackupWire.plan(response.getPlan())));
         return plans.get(0);
@@ -299,27 +311,30 @@ public final class Backups {
     public Restore.Progress restore(
             Restore restore, Consumer<Restore.Plan> started, Consumer<Restore.Progress> progress) {
         List<Restore.Progress> last = new ArrayList<>();
-        brokers.stream(BackupCalls.RESTORE, BackupWire.request(restore).build(), response -> {
-            if (response.hasPlan()) {
-                started.accept(BackupWire.plan(response.getPlan()));
-            } else if (response.hasProgress()) {
-                last.clear();
-                last.add(BackupWire.progress(response.getProgress()));
-                progress.accept(last.get(0));
-            }
-        });
+        brokers.stream(
+                ServerStream.of(getRestoreBackupMethod()),
+                BackupWire.request(restore).build(),
+                response -> {
+                    if (response.hasPlan()) {
+                        started.accept(BackupWire.plan(response.getPlan()));
+                    } else if (response.hasProgress()) {
+                        last.clear();
+                        last.add(BackupWire.progress(response.getProgress()));
+                        progress.accept(last.get(0));
+                    }
+                });
         return last.get(0);
     }
 
     /** Ends the running restore, and deletes its topics. */
     public void cancelRestore() {
-        brokers.call(BackupCalls.CANCEL_RESTORE, CancelRestoreRequest.getDefaultInstance());
+        brokers.call(Unary.of(getCancelRestoreMethod()), CancelRestoreRequest.getDefaultInstance());
     }
 
     /** Tests whether the broker that receives the call can list, read, write and delete objects. */
     public StoreTest testStore() {
         TestObjectStoreResponse response =
-                brokers.call(BackupCalls.TEST_STORE, TestObjectStoreRequest.getDefaultInstance());
+                brokers.call(Unary.of(getTestObjectStoreMethod()), TestObjectStoreRequest.getDefaultInstance());
         return new StoreTest(response.getError(), List.copyOf(response.getWarningsList()));
     }
 }

@@ -1,6 +1,12 @@
 package io.millrace.client;
 
-import io.millrace.client.transport.BalanceCalls;
+import static io.millrace.v1.BalanceServiceGrpc.getColocateTopicMethod;
+import static io.millrace.v1.BalanceServiceGrpc.getDescribeBalanceMethod;
+import static io.millrace.v1.BalanceServiceGrpc.getMoveTopicMethod;
+import static io.millrace.v1.BalanceServiceGrpc.getSetBalancingMethod;
+import static io.millrace.v1.BalanceServiceGrpc.getSetTopicBalanceMethod;
+
+import io.millrace.client.transport.Unary;
 import io.millrace.error.FaultException;
 import io.millrace.v1.ColocateTopicRequest;
 import io.millrace.v1.DescribeBalanceRequest;
@@ -27,7 +33,7 @@ public final class Balancing {
 
     public BalanceDescription describe() {
         DescribeBalanceResponse response =
-                brokers.call(BalanceCalls.DESCRIBE_BALANCE, DescribeBalanceRequest.getDefaultInstance());
+                brokers.call(Unary.of(getDescribeBalanceMethod()), DescribeBalanceRequest.getDefaultInstance());
         return new BalanceDescription(
                 response.getEnabled(),
                 response.getWorking(),
@@ -64,14 +70,14 @@ public final class Balancing {
     /** Switches the balancer on or off. Switching it off also cancels all open reassignments. */
     public void setEnabled(boolean enabled) {
         brokers.call(
-                BalanceCalls.SET_BALANCING,
+                Unary.of(getSetBalancingMethod()),
                 SetBalancingRequest.newBuilder().setEnabled(enabled).build());
     }
 
     /** Allows or forbids the balancer to move a topic's partitions. */
     public void setTopicEnabled(String topic, boolean enabled) {
         brokers.call(
-                BalanceCalls.SET_TOPIC_BALANCE,
+                Unary.of(getSetTopicBalanceMethod()),
                 SetTopicBalanceRequest.newBuilder()
                         .setTopic(topic)
                         .setEnabled(enabled)
@@ -81,7 +87,7 @@ public final class Balancing {
     /** As {@link #setTopicEnabled}, for the existing topics of all namespaces. Returns how many have changed. */
     public int setAllTopicsEnabled(boolean enabled) {
         return brokers.call(
-                        BalanceCalls.SET_TOPIC_BALANCE,
+                        Unary.of(getSetTopicBalanceMethod()),
                         SetTopicBalanceRequest.newBuilder()
                                 .setAll(true)
                                 .setEnabled(enabled)
@@ -96,7 +102,7 @@ public final class Balancing {
      */
     public void colocate(String topic, String beside) {
         brokers.call(
-                BalanceCalls.COLOCATE_TOPIC,
+                Unary.of(getColocateTopicMethod()),
                 ColocateTopicRequest.newBuilder()
                         .setTopic(topic)
                         .setBeside(beside)
@@ -116,7 +122,7 @@ public final class Balancing {
                 .addAllPartitions(partitions)
                 .setShard(shard);
         while (true) {
-            MoveTopicResponse response = brokers.call(BalanceCalls.MOVE_TOPIC, request.build());
+            MoveTopicResponse response = brokers.call(Unary.of(getMoveTopicMethod()), request.build());
             if (response.getDone()) {
                 return;
             }

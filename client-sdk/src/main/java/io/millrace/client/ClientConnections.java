@@ -1,6 +1,11 @@
 package io.millrace.client;
 
-import io.millrace.client.transport.ManagementCalls;
+import static io.millrace.v1.ConnectionServiceGrpc.getDescribeConnectionMethod;
+import static io.millrace.v1.ConnectionServiceGrpc.getDisconnectMethod;
+import static io.millrace.v1.ConnectionServiceGrpc.getListConnectionsMethod;
+import static io.millrace.v1.ConnectionServiceGrpc.getListRefusalsMethod;
+
+import io.millrace.client.transport.Unary;
 import io.millrace.management.ClientConnection;
 import io.millrace.management.ClientRefusal;
 import io.millrace.management.ConnectionListing;
@@ -25,7 +30,7 @@ public final class ClientConnections {
     /** Returns the user's connections in all namespaces, and those of others if the user may monitor the cluster. */
     public ConnectionListing list() {
         ListConnectionsResponse response =
-                brokers.call(ManagementCalls.LIST_CONNECTIONS, ListConnectionsRequest.getDefaultInstance());
+                brokers.call(Unary.of(getListConnectionsMethod()), ListConnectionsRequest.getDefaultInstance());
         return new ConnectionListing(
                 response.getConnectionsList().stream()
                         .map(ConnectionWire::decode)
@@ -36,18 +41,18 @@ public final class ClientConnections {
     public ClientConnection describe(String id) {
         var request = DescribeConnectionRequest.newBuilder().setId(id).build();
         return ConnectionWire.decode(
-                brokers.call(ManagementCalls.DESCRIBE_CONNECTION, request).getConnection());
+                brokers.call(Unary.of(getDescribeConnectionMethod()), request).getConnection());
     }
 
     /** Starts to close a connection, and sends an AMQP client the reason. That of another user requires an administrator. */
     public void close(String id, String reason) {
         var request = DisconnectRequest.newBuilder().setId(id).setReason(reason).build();
-        var unused = brokers.call(ManagementCalls.DISCONNECT, request);
+        var unused = brokers.call(Unary.of(getDisconnectMethod()), request);
     }
 
     /** Returns the user's recent refusals, and those of all clients if the user may monitor the cluster. */
     public ClientRefusal.Listing refusals() {
         return ConnectionWire.decode(
-                brokers.call(ManagementCalls.LIST_REFUSALS, ListRefusalsRequest.getDefaultInstance()));
+                brokers.call(Unary.of(getListRefusalsMethod()), ListRefusalsRequest.getDefaultInstance()));
     }
 }

@@ -1,6 +1,9 @@
 package io.millrace.client;
 
-import io.millrace.client.transport.ManagementCalls;
+import static io.millrace.v1.ExchangeServiceGrpc.getExportDefinitionsMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getImportDefinitionsMethod;
+
+import io.millrace.client.transport.Unary;
 import io.millrace.management.DefinitionsScope;
 import io.millrace.management.ImportReport;
 import io.millrace.management.wire.DefinitionWire;
@@ -23,7 +26,7 @@ public final class Definitions {
         var request = ExportDefinitionsRequest.newBuilder()
                 .setAllNamespaces(scope == DefinitionsScope.CLUSTER)
                 .build();
-        return brokers.call(ManagementCalls.EXPORT_DEFINITIONS, request).getJson();
+        return brokers.call(Unary.of(getExportDefinitionsMethod()), request).getJson();
     }
 
     /**
@@ -45,6 +48,6 @@ public final class Definitions {
                 .setDryRun(isDryRun)
                 .setAllNamespaces(scope == DefinitionsScope.CLUSTER)
                 .build();
-        return DefinitionWire.decode(brokers.call(ManagementCalls.IMPORT_DEFINITIONS, request));
+        return DefinitionWire.decode(brokers.call(Unary.of(getImportDefinitionsMethod()), request));
     }
 }

@@ -1,6 +1,17 @@
 package io.millrace.client;
 
-import io.millrace.client.transport.ManagementCalls;
+import static io.millrace.v1.ExchangeServiceGrpc.getBindMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getDeclareExchangeMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getDeleteExchangeMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getDescribeExchangeMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getListBindingsMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getListExchangesMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getListUnroutableMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getPublishMessageMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getTestRouteMethod;
+import static io.millrace.v1.ExchangeServiceGrpc.getUnbindMethod;
+
+import io.millrace.client.transport.Unary;
 import io.millrace.management.BindingDefinition;
 import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.ExchangeMessage;
@@ -37,7 +48,7 @@ public final class Exchanges {
     /** Returns the exchanges that the client may describe, sorted by name. The default exchange has an empty name. */
     public List<ExchangeDefinition> list() {
         return brokers
-                .call(ManagementCalls.LIST_EXCHANGES, ListExchangesRequest.getDefaultInstance())
+                .call(Unary.of(getListExchangesMethod()), ListExchangesRequest.getDefaultInstance())
                 .getExchangesList()
                 .stream()
                 .map(DefinitionWire::decode)
@@ -47,7 +58,7 @@ public final class Exchanges {
     public ExchangeDefinition describe(String name) {
         var request = DescribeExchangeRequest.newBuilder().setName(name).build();
         return DefinitionWire.decode(
-                brokers.call(ManagementCalls.DESCRIBE_EXCHANGE, request).getExchange());
+                brokers.call(Unary.of(getDescribeExchangeMethod()), request).getExchange());
     }
 
     /** Creates an exchange. Returns false if an equivalent one exists, and fails if a different one has the name. */
@@ -55,7 +66,7 @@ public final class Exchanges {
         var request = DeclareExchangeRequest.newBuilder()
                 .setExchange(DefinitionWire.encode(exchange))
                 .build();
-        return brokers.call(ManagementCalls.DECLARE_EXCHANGE, request).getCreated();
+        return brokers.call(Unary.of(getDeclareExchangeMethod()), request).getCreated();
     }
 
     /**
@@ -68,7 +79,7 @@ public final class Exchanges {
                 .setName(name)
                 .setIfUnused(ifUnused)
                 .build();
-        var unused = brokers.call(ManagementCalls.DELETE_EXCHANGE, request);
+        var unused = brokers.call(Unary.of(getDeleteExchangeMethod()), request);
     }
 
     /** Returns the bindings that the client may describe, without the implicit ones of the default exchange. */
@@ -82,7 +93,7 @@ public final class Exchanges {
     }
 
     private List<BindingDefinition> bindings(ListBindingsRequest request) {
-        return brokers.call(ManagementCalls.LIST_BINDINGS, request).getBindingsList().stream()
+        return brokers.call(Unary.of(getListBindingsMethod()), request).getBindingsList().stream()
                 .map(DefinitionWire::decode)
                 .toList();
     }
@@ -97,7 +108,7 @@ public final class Exchanges {
         var request = BindRequest.newBuilder()
                 .setBinding(DefinitionWire.encode(binding))
                 .build();
-        return brokers.call(ManagementCalls.BIND, request).getCreated();
+        return brokers.call(Unary.of(getBindMethod()), request).getCreated();
     }
 
     /** Removes a binding. Returns false if it does not exist. */
@@ -105,7 +116,7 @@ public final class Exchanges {
         var request = UnbindRequest.newBuilder()
                 .setBinding(DefinitionWire.encode(binding))
                 .build();
-        return brokers.call(ManagementCalls.UNBIND, request).getRemoved();
+        return brokers.call(Unary.of(getUnbindMethod()), request).getRemoved();
     }
 
     /** Routes a message, and waits until all its queues have stored it. Returns false if it was routed to none. */
@@ -113,7 +124,7 @@ public final class Exchanges {
         var request = PublishMessageRequest.newBuilder()
                 .setMessage(MessageWire.encode(message))
                 .build();
-        return brokers.call(ManagementCalls.PUBLISH_MESSAGE, request).getRouted();
+        return brokers.call(Unary.of(getPublishMessageMethod()), request).getRouted();
     }
 
     /** Returns how a message would be routed, without publishing it. */
@@ -121,12 +132,12 @@ public final class Exchanges {
         var request = TestRouteRequest.newBuilder()
                 .setMessage(MessageWire.encode(new ExchangeMessage(exchange, routingKey, properties, new byte[0])))
                 .build();
-        return RouteWire.decode(brokers.call(ManagementCalls.TEST_ROUTE, request));
+        return RouteWire.decode(brokers.call(Unary.of(getTestRouteMethod()), request));
     }
 
     /** Returns the numbers of published messages that reached no queue. */
     public UnroutableCount.Listing unroutable() {
         return RouteWire.decode(
-                brokers.call(ManagementCalls.LIST_UNROUTABLE, ListUnroutableRequest.getDefaultInstance()));
+                brokers.call(Unary.of(getListUnroutableMethod()), ListUnroutableRequest.getDefaultInstance()));
     }
 }

@@ -1,5 +1,13 @@
 package io.millrace.client;
 
+import static io.millrace.v1.GroupServiceGrpc.getDeleteGroupMethod;
+import static io.millrace.v1.GroupServiceGrpc.getDescribeGroupMethod;
+import static io.millrace.v1.GroupServiceGrpc.getExplainGroupMethod;
+import static io.millrace.v1.GroupServiceGrpc.getListGroupsMethod;
+import static io.millrace.v1.GroupServiceGrpc.getPauseGroupMethod;
+import static io.millrace.v1.GroupServiceGrpc.getResetGroupMethod;
+import static io.millrace.v1.GroupServiceGrpc.getResumeGroupMethod;
+
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.Unary;
 import io.millrace.v1.DeleteGroupRequest;
@@ -40,7 +48,7 @@ public final class Groups {
 
     /** Returns all groups, sorted by name. */
     public Listing list() {
-        var response = brokers.call(Unary.LIST_GROUPS, ListGroupsRequest.getDefaultInstance());
+        var response = brokers.call(Unary.of(getListGroupsMethod()), ListGroupsRequest.getDefaultInstance());
         return new Listing(
                 response.getGroupsList().stream().map(GroupWire::summary).toList(), response.getProblemsList());
     }
@@ -59,7 +67,7 @@ public final class Groups {
     /** Returns the lag of each group on each of its topics, the largest first. */
     public Lags lags() {
         var response = brokers.call(
-                Unary.LIST_GROUPS,
+                Unary.of(getListGroupsMethod()),
                 ListGroupsRequest.newBuilder().setWithLag(true).build());
         List<Lag> lags = new ArrayList<>();
         List<String> problems = new ArrayList<>(response.getProblemsList());
@@ -81,7 +89,7 @@ public final class Groups {
     /** Returns the members, the partitions and the lag of a group. */
     public GroupDescription describe(String group) {
         return GroupWire.description(brokers.call(
-                Unary.DESCRIBE_GROUP,
+                Unary.of(getDescribeGroupMethod()),
                 DescribeGroupRequest.newBuilder().setGroup(group).build()));
     }
 
@@ -89,7 +97,7 @@ public final class Groups {
     public List<DeliveryReason> explain(String group) {
         return brokers
                 .call(
-                        Unary.EXPLAIN_GROUP,
+                        Unary.of(getExplainGroupMethod()),
                         ExplainGroupRequest.newBuilder().setGroup(group).build())
                 .getPartitionsList()
                 .stream()
@@ -128,7 +136,7 @@ public final class Groups {
     }
 
     private List<ResetPosition> reset(ResetGroupRequest.Builder request) {
-        return brokers.call(Unary.RESET_GROUP, request.build()).getResultsList().stream()
+        return brokers.call(Unary.of(getResetGroupMethod()), request.build()).getResultsList().stream()
                 .map(GroupWire::reset)
                 .toList();
     }
@@ -140,7 +148,7 @@ public final class Groups {
      */
     public int pause(String group, GroupScope scope) {
         return brokers.call(
-                        Unary.PAUSE_GROUP,
+                        Unary.of(getPauseGroupMethod()),
                         PauseGroupRequest.newBuilder()
                                 .setGroup(group)
                                 .setTopic(scope.topic())
@@ -152,7 +160,7 @@ public final class Groups {
     /** Resumes paused partitions and returns the number that are still paused. */
     public int resume(String group, GroupScope scope) {
         return brokers.call(
-                        Unary.RESUME_GROUP,
+                        Unary.of(getResumeGroupMethod()),
                         ResumeGroupRequest.newBuilder()
                                 .setGroup(group)
                                 .setTopic(scope.topic())
@@ -169,7 +177,7 @@ public final class Groups {
      */
     public void delete(String group, boolean force) {
         brokers.call(
-                Unary.DELETE_GROUP,
+                Unary.of(getDeleteGroupMethod()),
                 DeleteGroupRequest.newBuilder().setGroup(group).setForce(force).build());
     }
 }

@@ -1,6 +1,15 @@
 package io.millrace.client;
 
-import io.millrace.client.transport.MirrorCalls;
+import static io.millrace.v1.AdminServiceGrpc.getDescribeClusterMethod;
+import static io.millrace.v1.MirrorServiceGrpc.getAlterLinkMethod;
+import static io.millrace.v1.MirrorServiceGrpc.getCreateLinkMethod;
+import static io.millrace.v1.MirrorServiceGrpc.getDeleteLinkMethod;
+import static io.millrace.v1.MirrorServiceGrpc.getDescribeLinkMethod;
+import static io.millrace.v1.MirrorServiceGrpc.getFailOverTopicsMethod;
+import static io.millrace.v1.MirrorServiceGrpc.getListLinksMethod;
+import static io.millrace.v1.MirrorServiceGrpc.getPromoteTopicsMethod;
+import static io.millrace.v1.MirrorServiceGrpc.getVerifyMirrorMethod;
+
 import io.millrace.client.transport.Unary;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -88,17 +97,20 @@ public final class Mirrors {
 
     /** Creates a link that copies into the client's namespace. Every broker must be able to connect to the source. */
     public LinkDescription create(NewLink link) {
-        return MirrorWire.description(awaited(MirrorCalls.CREATE, MirrorWire.request(link, false)));
+        return MirrorWire.description(awaited(Unary.of(getCreateLinkMethod()), MirrorWire.request(link, false)));
     }
 
     /** Connects to the source and returns the topics that the link would mirror. Changes nothing. */
     public LinkDescription plan(NewLink link) {
-        return MirrorWire.description(awaited(MirrorCalls.CREATE, MirrorWire.request(link, true)));
+        return MirrorWire.description(awaited(Unary.of(getCreateLinkMethod()), MirrorWire.request(link, true)));
     }
 
     /** Returns the links of all namespaces, sorted by name. */
     public List<Link> list() {
-        return brokers.call(MirrorCalls.LIST, ListLinksRequest.getDefaultInstance()).getLinksList().stream()
+        return brokers
+                .call(Unary.of(getListLinksMethod()), ListLinksRequest.getDefaultInstance())
+                .getLinksList()
+                .stream()
                 .map(MirrorWire::link)
                 .toList();
     }
@@ -120,11 +132,11 @@ public final class Mirrors {
     }
 
     private LinkDescription describe(DescribeLinkRequest.Builder request) {
-        var page = brokers.call(MirrorCalls.DESCRIBE, request.build());
+        var page = brokers.call(Unary.of(getDescribeLinkMethod()), request.build());
         var all = page.toBuilder();
         while (page.getHasMore()) {
             request.setAfter(page.getTopics(page.getTopicsCount() - 1).getName());
-            page = brokers.call(MirrorCalls.DESCRIBE, request.build());
+            page = brokers.call(Unary.of(getDescribeLinkMethod()), request.build());
             all.addAllTopics(page.getTopicsList()).addAllWarnings(page.getWarningsList());
         }
         return MirrorWire.description(all.build());
@@ -161,13 +173,14 @@ public final class Mirrors {
     }
 
     private Link alter(AlterLinkRequest.Builder request) {
-        return MirrorWire.link(awaited(MirrorCalls.ALTER, request.build()));
+        return MirrorWire.link(awaited(Unary.of(getAlterLinkMethod()), request.build()));
     }
 
     /** Deletes a link, and keeps its topics. Fails while one of them is not promoted. */
     public void delete(String link) {
         brokers.call(
-                MirrorCalls.DELETE, DeleteLinkRequest.newBuilder().setName(link).build());
+                Unary.of(getDeleteLinkMethod()),
+                DeleteLinkRequest.newBuilder().setName(link).build());
     }
 
     /**
@@ -196,7 +209,7 @@ public final class Mirrors {
 
     private Promotion promotion(PromoteTopicsRequest request, OnDifference onDifference) {
         return MirrorWire.promotion(awaited(
-                MirrorCalls.PROMOTE,
+                Unary.of(getPromoteTopicsMethod()),
                 request.toBuilder()
                         .setAcceptDifferences(onDifference == OnDifference.ACCEPT)
                         .build()));
@@ -204,12 +217,12 @@ public final class Mirrors {
 
     /** Makes topics writable without contacting the source. Records that were not copied are missing. Idempotent. */
     public Promotion failOver(String link, List<String> topics) {
-        return MirrorWire.promotion(awaited(MirrorCalls.FAIL_OVER, some(link, topics)));
+        return MirrorWire.promotion(awaited(Unary.of(getFailOverTopicsMethod()), some(link, topics)));
     }
 
     /** As {@link #failOver}, for all topics that the link has created. {@link Promotion#warnings} names the others. */
     public Promotion failOverAll(String link) {
-        return MirrorWire.promotion(awaited(MirrorCalls.FAIL_OVER, all(link)));
+        return MirrorWire.promotion(awaited(Unary.of(getFailOverTopicsMethod()), all(link)));
     }
 
     private static PromoteTopicsRequest some(String link, List<String> topics) {
@@ -245,7 +258,7 @@ public final class Mirrors {
             boolean isDone = false;
             int throttledSteps = 0;
             while (!isDone && differences.size() < MAX_DIFFERENCES) {
-                VerifyMirrorResponse step = patient.call(MirrorCalls.VERIFY, request.build());
+                VerifyMirrorResponse step = patient.call(Unary.of(getVerifyMirrorMethod()), request.build());
                 records += step.getRecords();
                 step.getDifferencesList()
                         .forEach(one -> differences.add(new Difference(
@@ -267,7 +280,7 @@ public final class Mirrors {
 
     /** The first call, which needs no permission, finds a broker within the client's usual timeout. */
     private <Q, R> R awaited(Unary<Q, R> call, Q request) {
-        var unused = brokers.call(Unary.DESCRIBE_CLUSTER, DescribeClusterRequest.getDefaultInstance());
+        var unused = brokers.call(Unary.of(getDescribeClusterMethod()), DescribeClusterRequest.getDefaultInstance());
         return patient.call(call, request);
     }
 }

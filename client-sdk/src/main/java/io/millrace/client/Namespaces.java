@@ -1,5 +1,9 @@
 package io.millrace.client;
 
+import static io.millrace.v1.NamespaceServiceGrpc.getCreateNamespaceMethod;
+import static io.millrace.v1.NamespaceServiceGrpc.getDeleteNamespaceMethod;
+import static io.millrace.v1.NamespaceServiceGrpc.getListNamespacesMethod;
+
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.Unary;
 import io.millrace.v1.CreateNamespaceRequest;
@@ -29,14 +33,14 @@ public final class Namespaces {
     /** Creates a namespace. Requires an administrator. */
     public void create(String name) {
         var unused = brokers.call(
-                Unary.CREATE_NAMESPACE,
+                Unary.of(getCreateNamespaceMethod()),
                 CreateNamespaceRequest.newBuilder().setName(name).build());
     }
 
     /** Returns the namespaces that the client may use, sorted by name. */
     public List<Summary> list() {
         ListNamespacesResponse response =
-                brokers.call(Unary.LIST_NAMESPACES, ListNamespacesRequest.getDefaultInstance());
+                brokers.call(Unary.of(getListNamespacesMethod()), ListNamespacesRequest.getDefaultInstance());
         return response.getNamespacesList().stream()
                 .map(one -> new Summary(
                         one.getName(), one.getName().equals(response.getCurrent()), one.getTopics(), one.getQueues()))
@@ -49,7 +53,7 @@ public final class Namespaces {
      */
     public void delete(String name) {
         var unused = brokers.call(
-                Unary.DELETE_NAMESPACE,
+                Unary.of(getDeleteNamespaceMethod()),
                 DeleteNamespaceRequest.newBuilder().setName(name).build());
     }
 }

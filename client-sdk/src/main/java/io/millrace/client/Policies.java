@@ -1,6 +1,12 @@
 package io.millrace.client;
 
-import io.millrace.client.transport.PolicyCalls;
+import static io.millrace.v1.PolicyServiceGrpc.getDeletePolicyMethod;
+import static io.millrace.v1.PolicyServiceGrpc.getDescribeEffectivePolicyMethod;
+import static io.millrace.v1.PolicyServiceGrpc.getListPoliciesMethod;
+import static io.millrace.v1.PolicyServiceGrpc.getPlanChangeMethod;
+import static io.millrace.v1.PolicyServiceGrpc.getSetPolicyMethod;
+
+import io.millrace.client.transport.Unary;
 import io.millrace.management.ChangeImpact;
 import io.millrace.management.EffectivePolicy;
 import io.millrace.management.PolicyDefinition;
@@ -26,14 +32,17 @@ public final class Policies {
 
     /** Returns the policies and then the operator policies, sorted by name. */
     public List<PolicyDefinition> list() {
-        return brokers.call(PolicyCalls.LIST, ListPoliciesRequest.getDefaultInstance()).getPoliciesList().stream()
+        return brokers
+                .call(Unary.of(getListPoliciesMethod()), ListPoliciesRequest.getDefaultInstance())
+                .getPoliciesList()
+                .stream()
                 .map(PolicyWire::decode)
                 .toList();
     }
 
     /** Creates or replaces a policy, and returns whether it is new. A lower limit can drop messages at once. */
     public boolean set(PolicyDefinition policy) {
-        return brokers.call(PolicyCalls.SET, setRequest(policy)).getCreated();
+        return brokers.call(Unary.of(getSetPolicyMethod()), setRequest(policy)).getCreated();
     }
 
     /** Returns what {@link #set} would do, and changes nothing. */
@@ -43,7 +52,8 @@ public final class Policies {
 
     /** Deletes a policy, and returns whether it existed. Its queues and exchanges get the next matching one. */
     public boolean delete(Kind kind, String name) {
-        return brokers.call(PolicyCalls.DELETE, deleteRequest(kind, name)).getDeleted();
+        return brokers.call(Unary.of(getDeletePolicyMethod()), deleteRequest(kind, name))
+                .getDeleted();
     }
 
     /** Returns what {@link #delete} would do, and changes nothing. */
@@ -62,11 +72,11 @@ public final class Policies {
     }
 
     ChangeImpact plan(PlanChangeRequest.Builder request) {
-        return PolicyWire.decode(brokers.call(PolicyCalls.PLAN, request.build()));
+        return PolicyWire.decode(brokers.call(Unary.of(getPlanChangeMethod()), request.build()));
     }
 
     private EffectivePolicy effective(DescribeEffectivePolicyRequest.Builder request) {
-        return PolicyWire.decode(brokers.call(PolicyCalls.DESCRIBE_EFFECTIVE, request.build()));
+        return PolicyWire.decode(brokers.call(Unary.of(getDescribeEffectivePolicyMethod()), request.build()));
     }
 
     private static SetPolicyRequest setRequest(PolicyDefinition policy) {

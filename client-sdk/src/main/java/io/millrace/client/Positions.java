@@ -1,5 +1,9 @@
 package io.millrace.client;
 
+import static io.millrace.v1.PositionServiceGrpc.getClaimMethod;
+import static io.millrace.v1.PositionServiceGrpc.getCommitMethod;
+import static io.millrace.v1.PositionServiceGrpc.getFetchPositionsMethod;
+
 import com.google.protobuf.ByteString;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.PartitionCalls;
@@ -77,7 +81,7 @@ public final class Positions {
                     partitions,
                     TopicPartition::topic,
                     TopicPartition::partition,
-                    Unary.CLAIM,
+                    Unary.of(getClaimMethod()),
                     parts -> {
                         ClaimRequest.Builder request = ClaimRequest.newBuilder()
                                 .setGroup(group)
@@ -118,7 +122,7 @@ public final class Positions {
                     commits.entrySet(),
                     each -> each.getKey().topic(),
                     each -> each.getKey().partition(),
-                    Unary.COMMIT,
+                    Unary.of(getCommitMethod()),
                     parts -> commitRequest(group, parts),
                     response -> response.getResultsList(),
                     result -> result.hasError() ? FaultCodec.decode(result.getError()) : null,
@@ -159,7 +163,7 @@ public final class Positions {
         return attempt(
                 epochs.entrySet(),
                 Map.Entry::getKey,
-                Unary.CLAIM,
+                Unary.of(getClaimMethod()),
                 parts -> {
                     ClaimRequest.Builder request =
                             ClaimRequest.newBuilder().setGroup(group).setMemberId(memberId);
@@ -187,7 +191,7 @@ public final class Positions {
         return attempt(
                 commits.entrySet(),
                 Map.Entry::getKey,
-                Unary.COMMIT,
+                Unary.of(getCommitMethod()),
                 parts -> commitRequest(group, parts),
                 response -> response.getResultsList(),
                 result -> result.hasError() ? FaultCodec.decode(result.getError()) : null,
@@ -208,7 +212,7 @@ public final class Positions {
             MillraceException open = attempt(
                     some,
                     each -> each,
-                    Unary.FETCH_POSITIONS,
+                    Unary.of(getFetchPositionsMethod()),
                     parts -> FetchPositionsRequest.newBuilder()
                             .setGroup(group)
                             .setTopic(topic)
@@ -276,7 +280,7 @@ public final class Positions {
                             .toList(),
                     each -> topic,
                     each -> each,
-                    Unary.FETCH_POSITIONS,
+                    Unary.of(getFetchPositionsMethod()),
                     parts -> FetchPositionsRequest.newBuilder()
                             .setGroup(group)
                             .setTopic(topic)

@@ -1,5 +1,10 @@
 package io.millrace.client;
 
+import static io.millrace.v1.QueueServiceGrpc.getBrowseQueueMethod;
+import static io.millrace.v1.QueueServiceGrpc.getDescribeQueueMethod;
+import static io.millrace.v1.QueueServiceGrpc.getListConsumersMethod;
+import static io.millrace.v1.QueueServiceGrpc.getResolveDeadMessagesMethod;
+
 import io.millrace.client.transport.Unary;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -84,14 +89,14 @@ public final class QueueInspector {
 
     public QueueConsumers consumers() {
         return QueueConsumers.of(brokers.call(
-                Unary.LIST_CONSUMERS,
+                Unary.of(getListConsumersMethod()),
                 ListConsumersRequest.newBuilder().setQueue(queue).build()));
     }
 
     /** Returns up to {@code limit} messages with their content, without leasing or reordering them. */
     public MessagePage browse(View view, MessagePage.Position from, int limit) {
         String topic = brokers.call(
-                        Unary.DESCRIBE_QUEUE,
+                        Unary.of(getDescribeQueueMethod()),
                         DescribeQueueRequest.newBuilder()
                                 .setQueue(queue)
                                 .setMaxPartitions(1)
@@ -113,7 +118,7 @@ public final class QueueInspector {
 
     private BrowseQueueResponse page(MessageView view, MessagePage.Position from, int limit) {
         BrowseQueueResponse page = brokers.call(
-                Unary.BROWSE_QUEUE,
+                Unary.of(getBrowseQueueMethod()),
                 BrowseQueueRequest.newBuilder()
                         .setQueue(queue)
                         .setView(view)
@@ -152,7 +157,7 @@ public final class QueueInspector {
         Optional.ofNullable(which.source()).ifPresent(request::setSource);
         DeadMessageTally tally = new DeadMessageTally();
         do {
-            ResolveDeadMessagesResponse part = brokers.call(Unary.RESOLVE_DEAD_MESSAGES, request.build());
+            ResolveDeadMessagesResponse part = brokers.call(Unary.of(getResolveDeadMessagesMethod()), request.build());
             tally.add(part.toBuilder().clearRemaining().build());
             request.clearRanges().addAllRanges(part.getRemainingList());
         } while (request.getRangesCount() > 0);

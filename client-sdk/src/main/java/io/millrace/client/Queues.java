@@ -1,5 +1,19 @@
 package io.millrace.client;
 
+import static io.millrace.v1.QueueServiceGrpc.getAlterQueueMethod;
+import static io.millrace.v1.QueueServiceGrpc.getBrowseQueueMethod;
+import static io.millrace.v1.QueueServiceGrpc.getCreateQueueMethod;
+import static io.millrace.v1.QueueServiceGrpc.getDeleteQueueMethod;
+import static io.millrace.v1.QueueServiceGrpc.getDescribeQueueMethod;
+import static io.millrace.v1.QueueServiceGrpc.getExplainQueueMethod;
+import static io.millrace.v1.QueueServiceGrpc.getListQueuesMethod;
+import static io.millrace.v1.QueueServiceGrpc.getParkKeyMethod;
+import static io.millrace.v1.QueueServiceGrpc.getPostponeMessageMethod;
+import static io.millrace.v1.QueueServiceGrpc.getPurgeQueueMethod;
+import static io.millrace.v1.QueueServiceGrpc.getRedriveQueueMethod;
+import static io.millrace.v1.QueueServiceGrpc.getRewindQueueMethod;
+import static io.millrace.v1.QueueServiceGrpc.getUnparkKeyMethod;
+
 import com.google.protobuf.ByteString;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.BrokerAddress;
@@ -78,7 +92,8 @@ public final class Queues {
     }
 
     private QueueSummary create(CreateQueueRequest.Builder request) {
-        return summary(brokers.call(Unary.CREATE_QUEUE, request.build()).getQueue());
+        return summary(
+                brokers.call(Unary.of(getCreateQueueMethod()), request.build()).getQueue());
     }
 
     /** Creates the queue unless it exists. An existing queue is not changed. */
@@ -95,14 +110,17 @@ public final class Queues {
 
     /** Returns all queues, sorted by name. */
     public List<QueueSummary> list() {
-        return brokers.call(Unary.LIST_QUEUES, ListQueuesRequest.getDefaultInstance()).getQueuesList().stream()
+        return brokers
+                .call(Unary.of(getListQueuesMethod()), ListQueuesRequest.getDefaultInstance())
+                .getQueuesList()
+                .stream()
                 .map(Queues::summary)
                 .toList();
     }
 
     public QueueDescription describe(String queue) {
         DescribeQueueResponse response = brokers.call(
-                Unary.DESCRIBE_QUEUE,
+                Unary.of(getDescribeQueueMethod()),
                 DescribeQueueRequest.newBuilder().setQueue(queue).build());
         return new QueueDescription(
                 summary(response.getQueue()),
@@ -116,7 +134,7 @@ public final class Queues {
     /** Returns the id that distinguishes a queue from others that had or will have its name. */
     ByteString id(String queue) {
         return brokers.call(
-                        Unary.DESCRIBE_QUEUE,
+                        Unary.of(getDescribeQueueMethod()),
                         DescribeQueueRequest.newBuilder()
                                 .setQueue(queue)
                                 .setMaxPartitions(1)
@@ -146,7 +164,7 @@ public final class Queues {
         Map<Integer, QueuePartitionReason> found = new TreeMap<>();
         Set<Endpoint> asked = new HashSet<>();
         Deque<Endpoint> open = new ArrayDeque<>();
-        take(brokers.call(Unary.EXPLAIN_QUEUE, request), found, open);
+        take(brokers.call(Unary.of(getExplainQueueMethod()), request), found, open);
         while (!open.isEmpty()) {
             Endpoint leader = open.remove();
             if (asked.add(leader)) {
@@ -155,7 +173,7 @@ public final class Queues {
                     take(
                             brokers.cluster()
                                     .connection(broker)
-                                    .call(Unary.EXPLAIN_QUEUE, request, brokers.timeoutNanos()),
+                                    .call(Unary.of(getExplainQueueMethod()), request, brokers.timeoutNanos()),
                             found,
                             open);
                 } catch (FaultException e) {
@@ -200,7 +218,7 @@ public final class Queues {
     /** Changes a queue's configuration. The lease duration cannot be changed. */
     public QueueSummary alter(String queue, QueueSettings settings) {
         return summary(brokers.call(
-                        Unary.ALTER_QUEUE,
+                        Unary.of(getAlterQueueMethod()),
                         AlterQueueRequest.newBuilder()
                                 .setQueue(queue)
                                 .setSettings(settings(settings))
@@ -216,7 +234,7 @@ public final class Queues {
      */
     public void delete(String queue, boolean force) {
         var unused = brokers.call(
-                Unary.DELETE_QUEUE,
+                Unary.of(getDeleteQueueMethod()),
                 DeleteQueueRequest.newBuilder().setQueue(queue).setForce(force).build());
     }
 
@@ -227,7 +245,7 @@ public final class Queues {
      */
     public void deleteWithTopic(String queue, boolean force) {
         var unused = brokers.call(
-                Unary.DELETE_QUEUE,
+                Unary.of(getDeleteQueueMethod()),
                 DeleteQueueRequest.newBuilder()
                         .setQueue(queue)
                         .setForce(force)
@@ -258,7 +276,7 @@ public final class Queues {
             long from = 0;
             while (isMore && found.size() < limit) {
                 BrowseQueueResponse page = brokers.call(
-                        Unary.BROWSE_QUEUE,
+                        Unary.of(getBrowseQueueMethod()),
                         BrowseQueueRequest.newBuilder()
                                 .setQueue(queue)
                                 .setDead(isDead)
@@ -321,7 +339,7 @@ public final class Queues {
      */
     public RedriveStep redrive(String queue, int partition, long fromOffset, Redrive which) {
         RedriveQueueResponse response = brokers.call(
-                Unary.REDRIVE_QUEUE,
+                Unary.of(getRedriveQueueMethod()),
                 redriveRequest(queue, which)
                         .setPartition(partition)
                         .setFromOffset(fromOffset)
@@ -344,7 +362,7 @@ public final class Queues {
 
     private long redrive(String queue, Redrive which, boolean dryRun) {
         return brokers.call(
-                        Unary.REDRIVE_QUEUE,
+                        Unary.of(getRedriveQueueMethod()),
                         redriveRequest(queue, which).setDryRun(dryRun).build())
                 .getMessages();
     }
@@ -378,7 +396,7 @@ public final class Queues {
     }
 
     private List<QueueRewind> rewind(RewindQueueRequest.Builder request) {
-        return brokers.call(Unary.REWIND_QUEUE, request.build()).getPartitionsList().stream()
+        return brokers.call(Unary.of(getRewindQueueMethod()), request.build()).getPartitionsList().stream()
                 .map(one -> new QueueRewind(one.getPartition(), one.getFrom(), one.getTo()))
                 .toList();
     }
@@ -415,7 +433,7 @@ public final class Queues {
     }
 
     private long purge(PurgeQueueRequest.Builder request) {
-        return brokers.call(Unary.PURGE_QUEUE, request.build()).getMessages();
+        return brokers.call(Unary.of(getPurgeQueueMethod()), request.build()).getMessages();
     }
 
     /**
@@ -426,7 +444,7 @@ public final class Queues {
      */
     public boolean park(String queue, byte[] key, String reason) {
         return brokers.call(
-                        Unary.PARK_KEY,
+                        Unary.of(getParkKeyMethod()),
                         ParkKeyRequest.newBuilder()
                                 .setQueue(queue)
                                 .setKey(ByteString.copyFrom(key))
@@ -438,7 +456,7 @@ public final class Queues {
     /** Resumes the delivery of a key after {@link #park}. Returns false if the key was not parked. */
     public boolean unpark(String queue, byte[] key) {
         return brokers.call(
-                        Unary.UNPARK_KEY,
+                        Unary.of(getUnparkKeyMethod()),
                         UnparkKeyRequest.newBuilder()
                                 .setQueue(queue)
                                 .setKey(ByteString.copyFrom(key))
@@ -472,7 +490,7 @@ public final class Queues {
     }
 
     private void postpone(PostponeMessageRequest.Builder request) {
-        var unused = brokers.call(Unary.POSTPONE_MESSAGE, request.build());
+        var unused = brokers.call(Unary.of(getPostponeMessageMethod()), request.build());
     }
 
     private static io.millrace.v1.QueueSettings settings(QueueSettings settings) {

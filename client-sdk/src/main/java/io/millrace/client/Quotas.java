@@ -1,6 +1,9 @@
 package io.millrace.client;
 
-import io.millrace.client.transport.QuotaCalls;
+import static io.millrace.v1.QuotaServiceGrpc.getAlterQuotasMethod;
+import static io.millrace.v1.QuotaServiceGrpc.getListQuotasMethod;
+
+import io.millrace.client.transport.Unary;
 import io.millrace.v1.AlterQuotasRequest;
 import io.millrace.v1.ListQuotasRequest;
 import io.millrace.v1.QuotaEntity;
@@ -75,14 +78,14 @@ public final class Quotas {
         limits.forEach((kind, limit) -> request.addSetBuilder()
                 .setKind(QuotaLimit.Kind.valueOf(kind.name()))
                 .setValue(limit));
-        brokers.call(QuotaCalls.ALTER_QUOTAS, request.build());
+        brokers.call(Unary.of(getAlterQuotasMethod()), request.build());
     }
 
     /** Removes limits, so that the defaults apply. */
     public void unset(Entity entity, String name, Set<Kind> kinds) {
         AlterQuotasRequest.Builder request = request(entity, name);
         kinds.forEach(kind -> request.addUnset(QuotaLimit.Kind.valueOf(kind.name())));
-        brokers.call(QuotaCalls.ALTER_QUOTAS, request.build());
+        brokers.call(Unary.of(getAlterQuotasMethod()), request.build());
     }
 
     private static AlterQuotasRequest.Builder request(Entity entity, String name) {
@@ -97,7 +100,10 @@ public final class Quotas {
      * newer version knows are omitted.
      */
     public List<Status> list() {
-        return brokers.call(QuotaCalls.LIST_QUOTAS, ListQuotasRequest.getDefaultInstance()).getQuotasList().stream()
+        return brokers
+                .call(Unary.of(getListQuotasMethod()), ListQuotasRequest.getDefaultInstance())
+                .getQuotasList()
+                .stream()
                 .filter(one -> one.getEntity().getType() != QuotaEntity.Type.UNRECOGNIZED
                         && one.getLimit().getKind() != QuotaLimit.Kind.UNRECOGNIZED)
                 .map(one -> new Status(

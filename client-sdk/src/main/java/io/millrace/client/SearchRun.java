@@ -1,5 +1,7 @@
 package io.millrace.client;
 
+import static io.millrace.v1.FetchServiceGrpc.getSearchMethod;
+
 import io.millrace.client.transport.ServerStream;
 import io.millrace.error.FaultException;
 import io.millrace.management.wire.SearchLimits;
@@ -75,7 +77,7 @@ final class SearchRun {
         SearchResponse earlier = progress;
         isAnswering = false;
         try {
-            brokers.cluster().rpc().call(ServerStream.SEARCH, part, brokers.timeoutNanos(), response -> {
+            brokers.cluster().rpc().call(ServerStream.of(getSearchMethod()), part, brokers.timeoutNanos(), response -> {
                 isAnswering = true;
                 response.getRecordsList().forEach(matches);
                 matchesLeft -= response.getRecordsCount();

@@ -1,6 +1,10 @@
 package io.millrace.client;
 
-import io.millrace.client.transport.TransactionCalls;
+import static io.millrace.v1.TransactionServiceGrpc.getAbortTransactionMethod;
+import static io.millrace.v1.TransactionServiceGrpc.getDescribeTransactionMethod;
+import static io.millrace.v1.TransactionServiceGrpc.getListTransactionsMethod;
+
+import io.millrace.client.transport.Unary;
 import io.millrace.v1.AbortTransactionRequest;
 import io.millrace.v1.DescribeTransactionRequest;
 import io.millrace.v1.DescribeTransactionResponse;
@@ -61,7 +65,7 @@ public final class TransactionAdmin {
         ListTransactionsResponse page;
         do {
             page = brokers.call(
-                    TransactionCalls.LIST,
+                    Unary.of(getListTransactionsMethod()),
                     ListTransactionsRequest.newBuilder()
                             .addAllTopics(topics)
                             .setAfter(
@@ -75,7 +79,7 @@ public final class TransactionAdmin {
 
     public Description describe(String transactionalId) {
         DescribeTransactionResponse found = brokers.call(
-                TransactionCalls.DESCRIBE,
+                Unary.of(getDescribeTransactionMethod()),
                 DescribeTransactionRequest.newBuilder()
                         .setTransactionalId(transactionalId)
                         .build());
@@ -90,7 +94,7 @@ public final class TransactionAdmin {
     /** Aborts the open transaction of an ID, as its timeout would. Fails if its outcome is already decided. */
     public void abort(String transactionalId) {
         var unused = brokers.call(
-                TransactionCalls.ABORT,
+                Unary.of(getAbortTransactionMethod()),
                 AbortTransactionRequest.newBuilder()
                         .setTransactionalId(transactionalId)
                         .build());

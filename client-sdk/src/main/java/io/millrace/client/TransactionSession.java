@@ -1,8 +1,11 @@
 package io.millrace.client;
 
+import static io.millrace.v1.TransactionServiceGrpc.getEndTransactionMethod;
+import static io.millrace.v1.TransactionServiceGrpc.getInitTransactionsMethod;
+import static io.millrace.v1.TransactionServiceGrpc.getWriteTransactionMethod;
+
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.BrokerAddress;
-import io.millrace.client.transport.TransactionCalls;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
@@ -62,7 +65,7 @@ final class TransactionSession {
     private TransactionProducer init() {
         return coordinator
                 .call(
-                        TransactionCalls.INIT,
+                        Unary.of(getInitTransactionsMethod()),
                         InitTransactionsRequest.newBuilder()
                                 .setTransactionalId(id)
                                 .setTimeoutMillis((int) timeout.toMillis())
@@ -97,7 +100,7 @@ final class TransactionSession {
         try {
             producer = coordinator
                     .call(
-                            TransactionCalls.WRITE,
+                            Unary.of(getWriteTransactionMethod()),
                             request.setTransactionalId(id).setProducer(producer).build())
                     .getProducer();
             isUnfinished = !request.getCommit();
@@ -164,7 +167,7 @@ final class TransactionSession {
     private EndTransactionResponse end() {
         try {
             return coordinator.call(
-                    TransactionCalls.END,
+                    Unary.of(getEndTransactionMethod()),
                     EndTransactionRequest.newBuilder()
                             .setTransactionalId(id)
                             .setProducer(producer)

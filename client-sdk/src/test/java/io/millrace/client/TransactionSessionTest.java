@@ -1,9 +1,9 @@
 package io.millrace.client;
 
+import static io.millrace.v1.TransactionServiceGrpc.getInitTransactionsMethod;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.millrace.client.transport.TransactionCalls;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -101,7 +101,7 @@ class TransactionSessionTest {
 
     @Test
     void aSlowInitIsNotOvertakenByASecondOne() {
-        assertThat(TransactionCalls.INIT.isRepeatable()).isFalse();
+        assertThat(Unary.of(getInitTransactionsMethod()).isRepeatable()).isFalse();
     }
 
     @Test

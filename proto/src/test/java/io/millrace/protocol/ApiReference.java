@@ -3,8 +3,10 @@ package io.millrace.protocol;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -13,7 +15,8 @@ import java.util.stream.Collectors;
 final class ApiReference {
     private static final Pattern BLOCK = Pattern.compile("(service|message|enum|oneof) (\\w+) \\{(\\})?");
     private static final Pattern CALL =
-            Pattern.compile("rpc (\\w+)\\((stream )?(\\w+)\\) returns \\((stream )?(\\w+)\\);");
+            Pattern.compile("rpc (\\w+)\\((stream )?(\\w+)\\) returns \\((stream )?(\\w+)\\)(?:;| \\{)");
+    private static final String IDEMPOTENT = "option idempotency_level = IDEMPOTENT;";
     private static final Pattern FIELD = Pattern.compile("(repeated |optional )?(map<.+>|[\\w.]+) (\\w+) = (\\d+);");
     private static final Pattern VALUE = Pattern.compile("(\\w+) = (\\d+);");
 
@@ -22,6 +25,7 @@ final class ApiReference {
 
     private final Deque<String> open = new ArrayDeque<>();
     private final List<String> comment = new ArrayList<>();
+    private final Set<String> idempotentCalls = new HashSet<>();
 
     /** @param name with that of the message around it, where there is one */
     private record Block(String kind, String name, List<String> comment, List<Line> lines) {}
@@ -60,11 +64,16 @@ final class ApiReference {
             }
         } else if (text.equals("}")) {
             open.pop();
+        } else if (text.equals(IDEMPOTENT)) {
+            idempotentCalls.add(open.getFirst());
         } else {
             for (Pattern pattern : List.of(CALL, FIELD, VALUE)) {
                 Matcher found = pattern.matcher(text);
                 if (found.matches() && !open.isEmpty()) {
                     addLine(found);
+                    if (text.endsWith("{")) {
+                        open.push(open.getFirst() + "." + found.group(1));
+                    }
                     return;
                 }
             }
@@ -109,6 +118,8 @@ final class ApiReference {
                 A call `X` takes an `XRequest` and returns an `XResponse`; empty messages are not shown. Each field is listed as
                 `name` (number, type). Field numbers are permanent, and both sides ignore unknown fields. Timestamps count from the
                 Unix epoch, in the unit that the field name gives. *Shard time* is the monotonic timestamp in a shard's log.
+
+                A call with the option `idempotency_level = IDEMPOTENT` can be retried if its response is lost or late.
                 """);
         blocks.stream().filter(block -> block.kind().equals("service")).forEach(block -> service(page, block));
         page.append("\n## Types\n");
@@ -130,6 +141,9 @@ final class ApiReference {
         for (Line call : service.lines()) {
             List<String> words = call.words();
             page.append("\n### ").append(words.get(0)).append("\n").append(paragraphs(call.comment()));
+            if (idempotentCalls.contains(service.name() + "." + words.get(0))) {
+                page.append("\nIdempotency level: `IDEMPOTENT`\n");
+            }
             page.append(callMessage(words.get(0), "Request", !words.get(1).isEmpty(), block(words.get(2))));
             page.append(callMessage(words.get(0), "Response", !words.get(3).isEmpty(), block(words.get(4))));
         }

@@ -57,6 +57,7 @@ final class ApiReferenceTest {
                 .contains("Request stream:\n\n- `hello` (1, [Hello](#joinrequest-hello), oneof message)\n")
                 .contains("Request stream: `PublishRequest`\n\nResponse stream: `PublishResponse`\n")
                 .contains("\n- Pong: No action.\n")
+                .contains("calls this once.\n\nIdempotency level: `IDEMPOTENT`\n")
                 .doesNotContain("\n\n\n");
     }
 }

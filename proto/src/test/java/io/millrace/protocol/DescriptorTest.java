@@ -7,6 +7,7 @@ import com.google.protobuf.DescriptorProtos.EnumDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FieldDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
+import com.google.protobuf.DescriptorProtos.MethodOptions.IdempotencyLevel;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
 import io.millrace.backup.v1.PackIndex;
 import io.millrace.backup.v1.SnapshotEntry;
@@ -145,6 +146,16 @@ class DescriptorTest {
                         "value millrace.v1.ErrorCode 13 INVALID_BATCH",
                         "method millrace.v1.ProduceService Produce stream .millrace.v1.ProduceRequest"
                                 + " stream .millrace.v1.ProduceResponse");
+    }
+
+    /** With this level, some gRPC libraries and proxies may use HTTP GET, which brokers reject, or cache the response. */
+    @Test
+    void noMethodIsDeclaredFreeOfSideEffects() {
+        assertThat(files())
+                .flatMap(FileDescriptorProto::getServiceList)
+                .flatMap(ServiceDescriptorProto::getMethodList)
+                .isNotEmpty()
+                .noneMatch(method -> method.getOptions().getIdempotencyLevel() == IdempotencyLevel.NO_SIDE_EFFECTS);
     }
 
     private static Set<String> today() {

@@ -1,5 +1,8 @@
 package io.millrace.client.cluster;
 
+import static io.millrace.v1.AdminServiceGrpc.getDescribeClusterMethod;
+import static io.millrace.v1.AdminServiceGrpc.getDescribeTopicMethod;
+
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.Connection;
 import io.millrace.client.transport.Connections;
@@ -278,7 +281,7 @@ public final class ClusterView {
     private TopicDescription describe(String topic, long leaderWaitNanos, long timeoutNanos) {
         long deadline = nanos.getAsLong() + timeoutNanos;
         TopicDescription description = rpc.call(
-                        Unary.DESCRIBE_TOPIC,
+                        Unary.of(getDescribeTopicMethod()),
                         DescribeTopicRequest.newBuilder()
                                 .setName(topic)
                                 .setWithoutBounds(true)
@@ -320,8 +323,8 @@ public final class ClusterView {
         if (isForwarded()) {
             return;
         }
-        DescribeClusterResponse cluster =
-                rpc.call(Unary.DESCRIBE_CLUSTER, DescribeClusterRequest.getDefaultInstance(), timeoutNanos);
+        DescribeClusterResponse cluster = rpc.call(
+                Unary.of(getDescribeClusterMethod()), DescribeClusterRequest.getDefaultInstance(), timeoutNanos);
         Map<Integer, BrokerAddress> learnt = new HashMap<>();
         for (BrokerDescription each : cluster.getBrokersList()) {
             if (each.hasEndpoint() && !each.getEndpoint().getHost().isEmpty()) {

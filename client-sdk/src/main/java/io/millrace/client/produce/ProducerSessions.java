@@ -1,5 +1,7 @@
 package io.millrace.client.produce;
 
+import static io.millrace.v1.ProduceServiceGrpc.getOpenProducerMethod;
+
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.Unary;
 import io.millrace.error.ErrorCode;
@@ -121,7 +123,10 @@ final class ProducerSessions {
     private void open(@Nullable PartitionQueue queue) {
         try {
             OpenProducerResponse opened = cluster.rpc()
-                    .call(Unary.OPEN_PRODUCER, OpenProducerRequest.getDefaultInstance(), settings.requestNanos());
+                    .call(
+                            Unary.of(getOpenProducerMethod()),
+                            OpenProducerRequest.getDefaultInstance(),
+                            settings.requestNanos());
             mailbox.post(new SenderEvent.SessionOpened(
                     queue, new ProducerSession(opened.getProducerId(), (short) opened.getProducerEpoch())));
         } catch (FaultException e) {
