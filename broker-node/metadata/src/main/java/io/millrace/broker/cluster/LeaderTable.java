@@ -2,10 +2,12 @@ package io.millrace.broker.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.replication.Leadership;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +22,9 @@ public final class LeaderTable {
 
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition changed = lock.newCondition();
-    private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
+
+    /** In the order of their addition, so that a simulation repeats exactly. */
+    private final Set<Runnable> listeners = Collections.synchronizedSet(new LinkedHashSet<>());
 
     @GuardedBy("lock")
     private final Map<Integer, Leader> leaders = new HashMap<>();
@@ -101,12 +105,12 @@ public final class LeaderTable {
         }
         version++;
         changed.signalAll();
-        listeners.forEach(Runnable::run);
+        notifyListeners();
     }
 
     /** Runs the listeners although no shard has a new leader. */
     public void notifyListeners() {
-        listeners.forEach(Runnable::run);
+        List.copyOf(listeners).forEach(Runnable::run);
     }
 
     /** Adds a listener. It runs after each change, on the thread that makes the change, and must not block or throw. */
