@@ -16,11 +16,14 @@ import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.EraseStepRequest;
 import io.millrace.internal.v1.EraseStepResponse;
@@ -277,16 +280,14 @@ public record Erasures(
                 fill(round);
                 List<ErasedReplica> missing = new ArrayList<>();
                 boolean isAnyAtWork = false;
-                for (Seat seat : seats) {
-                    if (!clean.containsKey(seat)) {
-                        ErasedReplica now = query(seat);
-                        isAnyAtWork |=
-                                now.getCleanAtMillis() == 0 && now.getProblem().isEmpty();
-                        if (now.getCleanAtMillis() > 0) {
-                            clean.put(seat, now);
-                        } else {
-                            missing.add(now);
-                        }
+                for (ErasedReplica now : query(
+                        seats.stream().filter(seat -> !clean.containsKey(seat)).toList())) {
+                    isAnyAtWork |=
+                            now.getCleanAtMillis() == 0 && now.getProblem().isEmpty();
+                    if (now.getCleanAtMillis() > 0) {
+                        clean.put(new Seat(now.getShard(), now.getBroker()), now);
+                    } else {
+                        missing.add(now);
                     }
                 }
                 listener.progress(ErasureProgress.newBuilder()
@@ -365,23 +366,34 @@ public record Erasures(
             }
         }
 
-        private ErasedReplica query(Seat seat) {
+        /** Queries all these replicas at the same time. */
+        private List<ErasedReplica> query(List<Seat> seats) {
+            Router router = commands.router();
+            Map<Seat, ItemResult<ErasedToResponse>> responses = router.await(
+                    router.deadline(PROGRESS_CALL),
+                    scope -> Steps.each(
+                            seats,
+                            seat -> router.send(
+                                    scope,
+                                    seat.broker(),
+                                    PeerServiceGrpc.getErasedToMethod(),
+                                    ErasedToRequest.newBuilder()
+                                            .setShard(seat.shard())
+                                            .build())));
+            return responses.entrySet().stream()
+                    .map(one -> replica(one.getKey(), one.getValue()))
+                    .toList();
+        }
+
+        private ErasedReplica replica(Seat seat, ItemResult<ErasedToResponse> response) {
             ErasedReplica.Builder replica =
                     ErasedReplica.newBuilder().setBroker(seat.broker()).setShard(seat.shard());
-            try {
-                ErasedToResponse erased = commands.router()
-                        .callBroker(
-                                seat.broker(),
-                                PeerServiceGrpc.getErasedToMethod(),
-                                ErasedToRequest.newBuilder()
-                                        .setShard(seat.shard())
-                                        .build(),
-                                nanos.getAsLong() + PROGRESS_CALL.toNanos());
-                boolean isClean = erased.getRaftIndex() >= orders.getOrDefault(seat.shard(), Long.MAX_VALUE);
-                replica.setCleanAtMillis(isClean ? wallClock.millis() : 0);
-            } catch (FaultException e) {
+            Fault fault = response.fault();
+            if (fault != null) {
                 replica.setProblem("the broker is unreachable and will erase the records when it is back online ("
-                        + e.fault().message() + ")");
+                        + fault.message() + ")");
+            } else if (response.get().getRaftIndex() >= orders.getOrDefault(seat.shard(), Long.MAX_VALUE)) {
+                replica.setCleanAtMillis(wallClock.millis());
             }
             return replica.build();
         }

@@ -7,18 +7,21 @@ import io.grpc.ClientCall;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.cluster.Address;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.SilentBrokers;
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
+import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.net.WriteBuffers;
@@ -28,6 +31,7 @@ import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.broker.tls.PeerTls;
 import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
+import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.GroupServiceGrpc;
 import io.millrace.v1.JoinRequest;
@@ -40,13 +44,13 @@ import io.netty.channel.ChannelOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +80,8 @@ public final class Forwarding implements AutoCloseable {
 
     private final int self;
     private final Partitions partitions;
+    private final Router router;
+    private final Executor executor;
     private final ChannelPool channels;
     private final int maxStreams;
 
@@ -84,35 +90,41 @@ public final class Forwarding implements AutoCloseable {
 
     private final Outcomes outcomes;
     private final ForwardedTraffic traffic = new ForwardedTraffic();
-    private final LongSupplier nanos;
 
+    /** @param executor continues the requests for which no thread waits; their local parts may block it */
     public Forwarding(
-            int self,
+            Router router,
             Partitions partitions,
             BrokerConfig.Limits limits,
             PeerTls tls,
             SilentBrokers silentBrokers,
-            LongSupplier nanos) {
+            Executor executor) {
         // Half of the calls that a broker accepts on a connection are left for unary calls.
         this(
-                self,
+                router,
                 partitions,
                 channels(partitions, tls),
                 Math.max(1, limits.maxCallsPerConnection() / 2),
                 Context.ROOT,
-                nanos);
+                executor);
         silentBrokers.listen(channels::disconnect);
     }
 
     Forwarding(
-            int self, Partitions partitions, ChannelPool channels, int maxStreams, Context calls, LongSupplier nanos) {
-        this.self = self;
+            Router router,
+            Partitions partitions,
+            ChannelPool channels,
+            int maxStreams,
+            Context calls,
+            Executor executor) {
+        this.self = router.self();
+        this.router = router;
         this.partitions = partitions;
         this.channels = channels;
         this.maxStreams = maxStreams;
         this.calls = calls;
         this.outcomes = new Outcomes(self);
-        this.nanos = nanos;
+        this.executor = executor;
     }
 
     private static ChannelPool channels(Partitions partitions, PeerTls tls) {
@@ -143,7 +155,7 @@ public final class Forwarding implements AutoCloseable {
 
     /** Returns a view with the same connections and its own {@link #traffic}. Closing it cancels only its own calls. */
     public Forwarding view() {
-        return new Forwarding(self, partitions, channels, maxStreams, Context.ROOT.withCancellation(), nanos);
+        return new Forwarding(router, partitions, channels, maxStreams, Context.ROOT.withCancellation(), executor);
     }
 
     /** Returns the other broker that leads a shard, or {@link #HERE}, which also applies if no leader is known. */
@@ -165,12 +177,9 @@ public final class Forwarding implements AutoCloseable {
         return leader(partitions.home(Origin.currentNamespace().qualify(group)));
     }
 
-    /** Returns the other brokers that lead shards. */
-    public SortedSet<Integer> others() {
-        SortedSet<Integer> others = new TreeSet<>();
-        partitions.image().servingShards().forEach(shard -> others.add(leader(shard)));
-        others.remove(HERE);
-        return others;
+    /** Returns the way to collect a list from all coordinators. */
+    public CoordinatorSurvey coordinators() {
+        return new CoordinatorSurvey(router, partitions, this);
     }
 
     /**
@@ -178,7 +187,7 @@ public final class Forwarding implements AutoCloseable {
      * must not block.
      */
     public AppendRelay appends(Runnable onReady) {
-        return new AppendRelay(this, onReady, nanos);
+        return new AppendRelay(this, onReady, router.clock());
     }
 
     /**
@@ -209,12 +218,18 @@ public final class Forwarding implements AutoCloseable {
         return broker == HERE ? here.apply(request) : new RemoteReading(broker, request, maxBytes, this);
     }
 
-    /** Executes a unary call, with each part at its leader. Blocks for up to the deadline. */
-    public <Q, A, I, R> A call(SplitCall<Q, A, I, R> split, Q request, long deadlineNanos, Function<Q, A> here) {
-        return new Scatter<>(split, this).call(request, deadlineNanos, here);
+    /** Executes a unary call, with each part at its leader. No thread waits for the other brokers. */
+    public <Q, A, I, R> CompletableFuture<A> scatter(
+            SplitCall<Q, A, I, R> split, Q request, long deadlineNanos, Function<Q, A> here) {
+        return new Scatter<>(split, router, this, request, here).start(scope(deadlineNanos));
     }
 
-    static <I> Map<Integer, List<Integer>> byLeader(List<I> items, ToIntFunction<I> leader) {
+    /** As {@link #scatter}, but blocks for up to the deadline. */
+    public <Q, A, I, R> A call(SplitCall<Q, A, I, R> split, Q request, long deadlineNanos, Function<Q, A> here) {
+        return router.await(deadlineNanos, new Scatter<>(split, router, this, request, here)::start);
+    }
+
+    private static <I> Map<Integer, List<Integer>> byLeader(List<I> items, ToIntFunction<I> leader) {
         Map<Integer, List<Integer>> byLeader = new TreeMap<>();
         for (int i = 0; i < items.size(); i++) {
             byLeader.computeIfAbsent(leader.applyAsInt(items.get(i)), broker -> new ArrayList<>())
@@ -231,38 +246,66 @@ public final class Forwarding implements AutoCloseable {
         return byLeader;
     }
 
-    /** Executes a call at the coordinator of a group, as {@link #callShard} does. */
-    public <Q, A> A call(
-            String group, MethodDescriptor<Q, A> method, Q request, long deadlineNanos, Function<Q, A> here) {
-        int leader = coordinator(group);
-        return leader == HERE ? here.apply(request) : callBroker(leader, method, request, deadlineNanos);
+    /** Executes a call at the leader of a shard, or on this thread if this broker leads it or no leader is known. */
+    public <Q, A> CompletableFuture<A> atLeader(
+            int shard,
+            MethodDescriptor<Q, A> method,
+            Q request,
+            long deadlineNanos,
+            Supplier<CompletableFuture<A>> here) {
+        return router.atLeader(
+                scope(deadlineNanos),
+                target(leader(shard)),
+                CallPolicy.ONCE,
+                to -> to.isLocal() ? here.get() : send(to, method, request));
     }
 
-    /** Executes a call at the leader of a shard, or on this broker if no leader is known. Blocks for up to the deadline. */
-    public <Q, A> A callShard(
-            int shard, MethodDescriptor<Q, A> method, Q request, long deadlineNanos, Function<Q, A> here) {
-        int leader = leader(shard);
-        return leader == HERE ? here.apply(request) : callBroker(leader, method, request, deadlineNanos);
+    /** Returns the target for a result of {@link #leader}. */
+    CallTarget target(int leader) {
+        return new CallTarget.Broker(leader == HERE ? self : leader);
+    }
+
+    /** Returns a scope whose steps run for the client that this thread serves. */
+    private CallScope scope(long deadlineNanos) {
+        return new CallScope(Context.current().fixedContextExecutor(executor), router.clock(), deadlineNanos);
+    }
+
+    /** Awaits {@link #send} to another broker. */
+    public <Q, A> A callBroker(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+        return router.await(
+                deadlineNanos,
+                scope -> router.atLeader(scope, target(broker), CallPolicy.ONCE, to -> send(to, method, request)));
     }
 
     /**
-     * Calls another broker, and blocks for up to the deadline.
-     *
-     * @throws FaultException the fault of that broker, or that it did not respond
+     * Calls the client port of another broker, for the client that this thread serves. The future fails with the fault of
+     * that broker, or because it did not respond.
      */
-    public <Q, A> A callBroker(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
+    public <Q, A> CompletableFuture<A> send(Destination to, MethodDescriptor<Q, A> method, Q request) {
+        return send(to, method, request, true);
+    }
+
+    /** As {@link #send}, for a request that changes nothing, so that its outcome is never unknown. */
+    public <Q, A> CompletableFuture<A> query(Destination to, MethodDescriptor<Q, A> method, Q request) {
+        return send(to, method, request, false);
+    }
+
+    <Q, A> CompletableFuture<A> send(Destination to, MethodDescriptor<Q, A> method, Q request, boolean isWrite) {
         SendTracker sending = new SendTracker();
+        CallOptions options = sending.watched(currentOptions())
+                .withDeadlineAfter(to.deadlineNanos() - router.clock().getAsLong(), TimeUnit.NANOSECONDS);
         traffic.requestSent((MessageLite) request);
-        try {
-            A response = ClientCalls.blockingUnaryCall(newCall(broker, method, sending, deadlineNanos), request);
-            traffic.responseReceived((MessageLite) response);
-            return response;
-        } catch (StatusRuntimeException e) {
-            traffic.failed();
-            throw new FaultException(
-                    FaultCodec.decode(outcomes.failed(broker, e.getStatus(), e.getTrailers(), sending.isPossible())),
-                    e);
-        }
+        CompletableFuture<A> response =
+                UnaryCall.start(calls, () -> newCall(to.broker(), method, options), request, failure -> {
+                    traffic.failed();
+                    ErrorDetail error = outcomes.failed(
+                            to.broker(), failure.getStatus(), failure.getTrailers(), isWrite && sending.isPossible());
+                    return new FaultException(FaultCodec.decode(error), failure);
+                });
+        return to.scope().resume(response).thenApply(value -> {
+            traffic.responseReceived((MessageLite) value);
+            return value;
+        });
     }
 
     /** Opens the stream of a group member to its coordinator. Returns null if this broker has to answer. */
@@ -297,17 +340,10 @@ public final class Forwarding implements AutoCloseable {
         return Origin.with(Origin.current(), CallOptions.DEFAULT);
     }
 
-    /** Creates a unary call for the client that this thread serves. */
-    <Q, A> ClientCall<Q, A> newCall(
-            int broker, MethodDescriptor<Q, A> method, SendTracker sending, long deadlineNanos) {
-        CallOptions options = sending.watched(currentOptions())
-                .withDeadlineAfter(deadlineNanos - nanos.getAsLong(), TimeUnit.NANOSECONDS);
+    private <Q, A> ClientCall<Q, A> newCall(int broker, MethodDescriptor<Q, A> method, CallOptions options) {
         Metadata mark = new Metadata();
         mark.put(RELAYED, "true");
-        return Origin.within(
-                calls,
-                () -> MetadataUtils.newAttachHeadersInterceptor(mark)
-                        .interceptCall(method, options, channels.channel(broker)));
+        return MetadataUtils.newAttachHeadersInterceptor(mark).interceptCall(method, options, channels.channel(broker));
     }
 
     <Q, A> ClientCall<Q, A> newStream(int broker, MethodDescriptor<Q, A> method, CallOptions options) {

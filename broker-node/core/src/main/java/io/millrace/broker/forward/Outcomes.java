@@ -34,7 +34,7 @@ final class Outcomes {
             try {
                 return withoutLeader(ErrorDetail.parseFrom(detail));
             } catch (InvalidProtocolBufferException e) {
-                return lost(broker, "the error response is malformed", mayBeApplied);
+                return of(lost(broker, "the error response is malformed", mayBeApplied));
             }
         }
         if (status.getCode() == Status.Code.UNIMPLEMENTED) {
@@ -44,7 +44,7 @@ final class Outcomes {
                     "Broker " + broker
                             + " runs an older release, which does not support this request. Upgrade it first."));
         }
-        return lost(broker, String.valueOf(status.getDescription()), mayBeApplied);
+        return of(lost(broker, String.valueOf(status.getDescription()), mayBeApplied));
     }
 
     /** Returns the fault of a stream to a leader that has ended with this failure. */
@@ -53,20 +53,19 @@ final class Outcomes {
                 failed(broker, Status.fromThrowable(failure), Status.trailersFromThrowable(failure), false));
     }
 
-    private ErrorDetail lost(int broker, String why, boolean mayBeApplied) {
+    /** Returns the fault of a call without a usable response. */
+    Fault lost(int broker, String why, boolean mayBeApplied) {
         String resource = "broker/" + broker;
-        return codec.encode(
-                mayBeApplied
-                        ? Fault.unknown(
-                                ErrorCode.UNKNOWN_OUTCOME,
-                                resource,
-                                "The partition's leader, broker " + broker + ", did not respond: " + why
-                                        + ". The request may have been applied.")
-                        : Fault.of(
-                                ErrorCode.SHARD_UNAVAILABLE,
-                                resource,
-                                "The partition's leader, broker " + broker + ", is unreachable: " + why
-                                        + ". Try again."));
+        return mayBeApplied
+                ? Fault.unknown(
+                        ErrorCode.UNKNOWN_OUTCOME,
+                        resource,
+                        "The partition's leader, broker " + broker + ", did not respond: " + why
+                                + ". The request may have been applied.")
+                : Fault.of(
+                        ErrorCode.SHARD_UNAVAILABLE,
+                        resource,
+                        "The partition's leader, broker " + broker + ", is unreachable: " + why + ". Try again.");
     }
 
     ErrorDetail of(Fault fault) {

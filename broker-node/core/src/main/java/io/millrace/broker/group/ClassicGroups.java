@@ -1,6 +1,7 @@
 package io.millrace.broker.group;
 
 import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
@@ -8,10 +9,16 @@ import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.coordinator.Tenure;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
+import io.millrace.broker.metadata.routing.Destination;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.broker.metadata.routing.Route;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.ShardCommands;
+import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
@@ -26,9 +33,12 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -269,20 +279,30 @@ public record ClassicGroups(
         commands.execute(route, command, GroupName.resource(group.name()), deadlineNanos);
     }
 
-    /** Deletes positions of a group. */
+    /** Deletes positions of a group. Those of a deleted topic are deleted with it. */
     public void drop(Opened group, Collection<PartitionId> dropped, long deadlineNanos) {
-        var unused = commands.router().run(deadlineNanos, image -> {
-            dropped.stream()
-                    .filter(one -> image.topic(one.topic()) != null)
-                    .collect(Collectors.groupingBy(one -> Partitions.shardOf(image, one)))
-                    .forEach((shard, all) -> Lists.partition(all, POSITIONS_AT_ONCE)
-                            .forEach(some -> execute(
-                                    group,
-                                    new Route(shard, image),
-                                    new ShardCommand.DropPositions(group.id(), some),
-                                    deadlineNanos)));
-            return true;
-        });
+        Router router = commands.router();
+        Map<PartitionId, ItemResult<Boolean>> results = router.await(
+                deadlineNanos,
+                scope -> router.byLeader(
+                        scope,
+                        new LinkedHashSet<>(dropped),
+                        CallTarget::partition,
+                        CallPolicy.QUICK_FAILOVER,
+                        (leader, some) -> dropAt(leader, group, some)));
+        var unused = ItemResult.orThrow(
+                Maps.filterKeys(results, id -> partitions.image().topic(id.topic()) != null));
+    }
+
+    private CompletableFuture<Map<PartitionId, ItemResult<Boolean>>> dropAt(
+            Destination leader, Opened group, List<PartitionId> dropped) {
+        return Steps.inOrder(
+                        Lists.partition(dropped, POSITIONS_AT_ONCE),
+                        some -> commands.submitAt(
+                                leader,
+                                new ShardCommand.DropPositions(group.id(), some),
+                                GroupName.resource(group.name())))
+                .thenApply(done -> Maps.toMap(dropped, id -> ItemResult.of(done)));
     }
 
     /**

@@ -10,6 +10,7 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.broker.cluster.Address;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.testing.FreePorts;
@@ -45,7 +46,7 @@ final class AppendRelayTest {
     private final FakeLeader leader = new FakeLeader();
     private final AtomicInteger readied = new AtomicInteger();
     private final Forwarding forwarding = new Forwarding(
-            1,
+            Router.standalone(() -> ClusterImage.EMPTY, System::nanoTime),
             new Partitions(() -> ClusterImage.EMPTY, shard -> null, Routes.alone(1, shard -> null)),
             new ChannelPool(
                     broker -> broker == 2 ? new Address("127.0.0.1", port) : null,
@@ -53,7 +54,7 @@ final class AppendRelayTest {
                     channel -> channel.directExecutor().disableRetry()),
             128,
             Context.ROOT,
-            System::nanoTime);
+            Runnable::run);
     private final ForwardedTraffic traffic = forwarding.traffic();
     private final AppendRelay relay = forwarding.appends(readied::incrementAndGet);
     private @Nullable Server server;

@@ -53,13 +53,14 @@ public final class ActiveMember implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ActiveMember.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration DISK_INTERVAL = Duration.ofMillis(DiskStalls.SAMPLE_MILLIS);
-    private static final long ASK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final Duration STATUS_TIMEOUT = Duration.ofMillis(500);
 
     private final Membership membership;
     private final OwnReplicas own;
     private final MetadataView view;
     private final LongSupplier nanos;
     private final MemberCalls calls;
+    private final StatusCalls statuses;
     private final MetadataFollower follower;
     private final CatchUp catchUp;
     private final LeaderBalance balance;
@@ -93,6 +94,7 @@ public final class ActiveMember implements AutoCloseable {
         this.own = own;
         this.view = view;
         this.nanos = nanos;
+        this.statuses = new StatusCalls(router, own);
         int self = membership.self().broker();
         LeaderTransfers transfers = new LeaderTransfers(own, queues);
         new ReplicaCalls(membership.self(), own, transfers, copies, view, nanos).register(router.handlers());
@@ -101,20 +103,19 @@ public final class ActiveMember implements AutoCloseable {
                 membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaImage);
         this.catchUp = new CatchUp(own, self);
         this.balance = new LeaderBalance(self, own, transfers, view::image, this::status, nanos);
-        this.raftAddresses = new RaftAddressUpdate(membership, own, router, nanos);
+        this.raftAddresses = new RaftAddressUpdate(membership, own, router);
         this.search = new LeaderSearch(
                 self,
                 new AddressSearch(membership.member(), membership.book(), membership.peers(), executor, nanos),
                 membership::connect,
                 membership.book(),
-                membership.peers(),
+                statuses,
                 membership.leaders(),
                 view::image,
                 follower::isCurrent,
-                this::refuse,
-                nanos);
+                this::refuse);
         this.inspector = new ClusterInspector(
-                self, own, router, view::image, () -> membership.streams().connected(), calls::isLeaving, reports);
+                self, own, statuses, view::image, () -> membership.streams().connected(), calls::isLeaving, reports);
         this.placement = new ControllerRuntime<>(
                 leadership, term -> new PlacementLoop(term, inspector::statuses, router, executor, failedSteps, nanos));
     }
@@ -127,7 +128,7 @@ public final class ActiveMember implements AutoCloseable {
             return Optional.empty();
         }
         try {
-            return Optional.of(membership.peers().status(broker, nanos.getAsLong() + ASK_NANOS));
+            return Optional.of(statuses.of(broker, STATUS_TIMEOUT));
         } catch (FaultException e) {
             LOG.debug("Postponing the leadership transfer to broker {}: {}", broker, e.getMessage());
             return Optional.empty();
@@ -139,10 +140,10 @@ public final class ActiveMember implements AutoCloseable {
         Set<Integer> shards = new HashSet<>(view.image().shards().keySet());
         shards.addAll(own.shards().ids());
         Set<Integer> brokers = shards.stream().flatMap(this::possibleLeaders).collect(Collectors.toSet());
-        Map<Integer, ReplicaState> router =
+        Map<Integer, ReplicaState> leaders =
                 BrokerStatus.leaders(inspector.statusesOf(brokers).values());
-        reports.update(router, shards);
-        catchUp.observe(router);
+        reports.update(leaders, shards);
+        catchUp.observe(leaders);
     }
 
     /** A shard may have a leader that this broker's replica does not know. */

@@ -4,18 +4,13 @@ import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
-import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.ItemResult;
-import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.HealthProblem;
 import io.millrace.broker.ops.ReplicaState;
-import io.millrace.broker.peer.StatusCodec;
 import io.millrace.broker.placement.Move;
 import io.millrace.broker.placement.Reconciler;
-import io.millrace.internal.v1.PeerServiceGrpc;
-import io.millrace.internal.v1.StatusRequest;
 import io.millrace.replication.ReplicaLag;
 import io.millrace.replication.VerificationState;
 import io.millrace.v1.ProblemCode;
@@ -28,7 +23,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 record ClusterInspector(
         int self,
         OwnReplicas own,
-        Router router,
+        StatusCalls calls,
         Supplier<ClusterImage> image,
         Supplier<Set<Integer>> connected,
         BooleanSupplier isLeaving,
@@ -81,15 +75,7 @@ record ClusterInspector(
     Map<Integer, BrokerStatus> statusesOf(Set<Integer> brokers) {
         Set<Integer> all = new TreeSet<>(brokers);
         all.add(self);
-        return ItemResult.succeeded(
-                router.await(router.deadline(TIMEOUT), scope -> router.atEveryBroker(scope, all, this::status)));
-    }
-
-    private CompletableFuture<BrokerStatus> status(Destination broker) {
-        return broker.isLocal()
-                ? broker.scope().supply(own::status)
-                : broker.call(PeerServiceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
-                        .thenApply(StatusCodec::decode);
+        return ItemResult.succeeded(calls.ofAll(all, TIMEOUT));
     }
 
     private static String damage(int shard, int broker, ReplicaState state) {

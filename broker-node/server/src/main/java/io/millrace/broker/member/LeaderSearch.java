@@ -1,25 +1,26 @@
 package io.millrace.broker.member;
 
+import com.google.common.collect.Sets;
 import io.millrace.broker.cluster.BrokerAddresses;
 import io.millrace.broker.cluster.Forming;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ReplicaState;
-import io.millrace.broker.peer.PeerClient;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
-import java.util.HashMap;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -36,32 +37,26 @@ record LeaderSearch(
         AddressSearch addresses,
         Runnable connect,
         PeerBook book,
-        PeerClient peers,
+        StatusCalls statuses,
         LeaderTable leaders,
         Supplier<ClusterImage> image,
         BooleanSupplier isCurrent,
-        Consumer<Fault> refused,
-        LongSupplier nanos) {
-    private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
+        Consumer<Fault> refused) {
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /**
      * Does nothing if all leaders are known, the metadata is followed and has all addresses, and no member has called
-     * from a new address. Otherwise it blocks for a second at most for each broker that does not answer, and for the
+     * from a new address. Otherwise it blocks for two seconds at most if a broker does not answer, and for the
      * {@link AddressSearch}.
      */
     void look() {
         // A broker that has moved registers its address. One that was recovered without this broker does not.
-        boolean isCallerMissing = book.calledFromElsewhere().stream()
-                .anyMatch(broker -> ask(broker).isEmpty());
+        List<Integer> callers = book.calledFromElsewhere();
+        boolean isCallerMissing = !query(callers).keySet().containsAll(callers);
         if (isSettled() && !isCallerMissing) {
             return;
         }
-        Map<Integer, BrokerAddresses> reports = new HashMap<>();
-        for (int broker : book.all().keySet()) {
-            if (broker != self) {
-                ask(broker).ifPresent(report -> reports.put(broker, report));
-            }
-        }
+        Map<Integer, BrokerAddresses> reports = query(Sets.difference(book.all().keySet(), Set.of(self)));
         if (isCurrent.getAsBoolean()) {
             // A broker that was found and is gone again can register its next address.
             book.keepFound(reports.keySet());
@@ -85,21 +80,24 @@ record LeaderSearch(
                 && shards.stream().noneMatch(shard -> leaders.broker(shard) == LeaderTable.UNKNOWN);
     }
 
-    /** Learns the shards that a broker leads. Returns the addresses that it uses, or nothing if it does not answer. */
-    private Optional<BrokerAddresses> ask(int broker) {
-        try {
-            BrokerStatus status = peers.status(broker, nanos.getAsLong() + ANSWER_NANOS);
-            book.learn(status.whereabouts());
-            for (ReplicaState state : status.replicas()) {
-                if (state.leading()) {
-                    leaders.announced(state.shard(), state.term(), broker);
-                }
+    /** Learns from each broker as soon as it responds. Returns the addresses that the responding brokers use. */
+    private Map<Integer, BrokerAddresses> query(Collection<Integer> brokers) {
+        Router router = statuses.router();
+        Router.Call<BrokerAddresses> call = to -> statuses.start(to).thenApply(status -> learn(to.broker(), status));
+        var results = router.await(router.deadline(TIMEOUT), scope -> router.atEveryBroker(scope, brokers, call));
+        results.values().forEach(result -> Optional.ofNullable(result.fault()).ifPresent(this::reportIfStale));
+        return ItemResult.succeeded(results);
+    }
+
+    /** Records the shards that a broker leads and the addresses that it uses, and returns those addresses. */
+    private BrokerAddresses learn(int broker, BrokerStatus status) {
+        book.learn(status.whereabouts());
+        for (ReplicaState state : status.replicas()) {
+            if (state.leading()) {
+                leaders.announced(state.shard(), state.term(), broker);
             }
-            return Optional.of(status.whereabouts());
-        } catch (FaultException e) {
-            reportIfStale(e.fault());
-            return Optional.empty();
         }
+        return status.whereabouts();
     }
 
     private void reportIfStale(Fault fault) {

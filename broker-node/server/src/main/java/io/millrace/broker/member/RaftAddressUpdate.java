@@ -3,18 +3,16 @@ package io.millrace.broker.member;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.metadata.routing.Router;
-import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.peer.StatusCodec;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.ChangeMembersRequest;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.replication.RaftVoter;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,19 +23,17 @@ import org.slf4j.LoggerFactory;
  */
 final class RaftAddressUpdate {
     private static final Logger LOG = LoggerFactory.getLogger(RaftAddressUpdate.class);
-    private static final long CALL_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private final Membership membership;
     private final OwnReplicas own;
     private final Router brokers;
-    private final LongSupplier nanos;
     private final Set<Integer> unchecked;
 
-    RaftAddressUpdate(Membership membership, OwnReplicas own, Router brokers, LongSupplier nanos) {
+    RaftAddressUpdate(Membership membership, OwnReplicas own, Router brokers) {
         this.membership = membership;
         this.own = own;
         this.brokers = brokers;
-        this.nanos = nanos;
         this.unchecked = new TreeSet<>(own.shards().ids());
     }
 
@@ -49,9 +45,9 @@ final class RaftAddressUpdate {
                 .filter(leader -> leader != LeaderTable.UNKNOWN)
                 .distinct()
                 .toList();
-        for (int leader : leaders) {
+        new StatusCalls(brokers, own).ofAll(leaders, TIMEOUT).forEach((leader, status) -> {
             try {
-                for (ReplicaState replica : status(leader).replicas()) {
+                for (ReplicaState replica : status.get().replicas()) {
                     if (unchecked.contains(replica.shard())
                             && !replica.members().isEmpty()
                             && !replica.changing()) {
@@ -61,13 +57,7 @@ final class RaftAddressUpdate {
             } catch (FaultException e) {
                 LOG.debug("Failed to update the Raft addresses at broker {}; will retry: {}", leader, e.getMessage());
             }
-        }
-    }
-
-    private BrokerStatus status(int broker) {
-        return brokers.isLocal(broker)
-                ? own.status()
-                : membership.peers().status(broker, nanos.getAsLong() + CALL_NANOS);
+        });
     }
 
     /** A shard with one member is left alone, because its address shows the placement whether it was standalone. */
@@ -82,7 +72,7 @@ final class RaftAddressUpdate {
             members.forEach(
                     member -> request.addFrom(StatusCodec.seat(member)).addTo(StatusCodec.seat(current(member))));
             brokers.callBroker(
-                    leader, PeerServiceGrpc.getChangeMembersMethod(), request.build(), nanos.getAsLong() + CALL_NANOS);
+                    leader, PeerServiceGrpc.getChangeMembersMethod(), request.build(), brokers.deadline(TIMEOUT));
         }
         unchecked.remove(replica.shard());
     }

@@ -216,12 +216,12 @@ final class ClusterMember implements ClusterRole {
         Forwarding forwarding = parts.add(
                 "forwarding",
                 new Forwarding(
-                        host.brokerId(),
+                        router,
                         core.partitions(),
                         host.config().limits(),
                         membership.tls(),
                         membership.silentBrokers(),
-                        host.nanos()));
+                        built.calls()));
         BrokerMetrics.forwarded(host.metrics(), forwarding.traffic());
         ExecutorService requests = parts.pool("peer-asks", PEER_THREADS);
         PeriodicTasks checks = host.newTasks("cluster checks");

@@ -1,13 +1,14 @@
 package io.millrace.tiered.read;
 
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.common.Faults;
-import io.millrace.error.FaultException;
 import io.millrace.internal.v1.DiskExcessRequest;
 import io.millrace.internal.v1.DiskExcessResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.List;
+import java.util.Map;
 import java.util.function.LongSupplier;
 
 /** Finds out how many bytes a broker has to free because its disk is nearly full, or can take in a recall. Thread safe. */
@@ -38,38 +39,40 @@ public record DiskExcess(Router router) {
 
     /** Returns 0 if the disk has room, or if the broker does not respond. Blocks. */
     public long of(int broker) {
-        return query(broker).map(DiskExcessResponse::getBytes).orElse(0L);
+        return query(List.of(broker))
+                .getOrDefault(broker, DiskExcessResponse.getDefaultInstance())
+                .getBytes();
     }
 
-    /** Returns how many bytes may be recalled to a broker. Throws the reason if these are too few, or unknown. Blocks. */
-    long requireRoom(int broker, long neededBytes) {
-        long room = query(broker)
-                .orElseThrow(() -> Faults.unavailable(
+    /** Returns how many bytes may be recalled to each of some brokers. Throws the reason if these are too few, or unknown. Blocks. */
+    long requireRoom(List<Integer> brokers, long neededBytes) {
+        Map<Integer, DiskExcessResponse> disks = query(brokers);
+        long room = Long.MAX_VALUE;
+        for (int broker : brokers) {
+            DiskExcessResponse disk = disks.get(broker);
+            if (disk == null) {
+                throw Faults.unavailable(
                         "broker/" + broker,
                         "Broker " + broker
-                                + " does not report its free disk space. Start it, or remove it from the cluster."))
-                .getRoomBytes();
-        if (room < neededBytes) {
-            throw Faults.unavailable(
-                    "broker/" + broker,
-                    "The disk of broker " + broker + " would be over " + RECALL_PERCENT
-                            + " % full, or have less than three times storage.disk-reserve free. Free or add disk space.");
+                                + " does not report its free disk space. Start it, or remove it from the cluster.");
+            }
+            if (disk.getRoomBytes() < neededBytes) {
+                throw Faults.unavailable(
+                        "broker/" + broker,
+                        "The disk of broker " + broker + " would be over " + RECALL_PERCENT
+                                + " % full, or have less than three times storage.disk-reserve free. Free or add disk space.");
+            }
+            room = Math.min(room, disk.getRoomBytes());
         }
         return room;
     }
 
-    private Optional<DiskExcessResponse> query(int broker) {
-        if (!router.isReachable(broker)) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(router.callBroker(
-                    broker,
-                    PeerServiceGrpc.getDiskExcessMethod(),
-                    DiskExcessRequest.getDefaultInstance(),
-                    router.deadline(TIMEOUT)));
-        } catch (FaultException e) {
-            return Optional.empty();
-        }
+    /** Returns the disks of those brokers that respond. */
+    private Map<Integer, DiskExcessResponse> query(List<Integer> brokers) {
+        return ItemResult.succeeded(router.callBrokers(
+                brokers.stream().filter(router::isReachable).toList(),
+                PeerServiceGrpc.getDiskExcessMethod(),
+                DiskExcessRequest.getDefaultInstance(),
+                TIMEOUT));
     }
 }

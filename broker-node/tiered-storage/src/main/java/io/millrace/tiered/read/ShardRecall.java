@@ -189,11 +189,8 @@ final class ShardRecall {
         if (brokers.stream().noneMatch(router::isLocal)) {
             brokers.add(router.self()); // a leader that is being drained still stores the records
         }
-        long room = Math.max(neededBytes, BlockPlan.MAX_BYTES);
-        for (int broker : brokers) {
-            room = Math.min(room, services.disks().requireRoom(broker, neededBytes));
-        }
-        return room;
+        return Math.min(
+                Math.max(neededBytes, BlockPlan.MAX_BYTES), services.disks().requireRoom(brokers, neededBytes));
     }
 
     /** A recall would make the comparison of the replicas inconclusive. */

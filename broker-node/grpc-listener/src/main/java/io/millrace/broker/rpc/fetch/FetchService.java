@@ -20,6 +20,7 @@ import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
+import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.common.Faults;
 import io.millrace.v1.ClaimRequest;
@@ -36,6 +37,7 @@ import io.millrace.v1.SearchResponse;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
@@ -167,7 +169,14 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
 
     @Override
     public void listOffsets(ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> responses) {
-        Unary.answer(responses, errors, () -> listOffsets(request, others()));
+        Forwarding others = others();
+        Unary.answerLater(
+                responses,
+                errors,
+                () -> others == null
+                        ? CompletableFuture.completedFuture(offsetsHere(request))
+                        : RequestMemory.keptDuring(() -> others.scatter(
+                                SplitCalls.LIST_OFFSETS, request, deadlines.ofCall(), this::offsetsHere)));
     }
 
     /** Answers the call that runs on this thread. */

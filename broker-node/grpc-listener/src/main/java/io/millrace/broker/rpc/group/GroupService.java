@@ -28,6 +28,7 @@ import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.Unary;
+import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -58,6 +59,7 @@ import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.random.RandomGenerator;
@@ -122,12 +124,19 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     private <Q, A> void answer(
             StreamObserver<A> responses, String group, MethodDescriptor<Q, A> method, Q request, Function<Q, A> here) {
         Forwarding others = others();
-        Unary.answer(
+        if (others == null) {
+            Unary.answer(responses, errors, () -> here.apply(request));
+            return;
+        }
+        Unary.answerLater(
                 responses,
-                others == null ? errors : errors.withoutLeaders(),
-                () -> others == null
-                        ? here.apply(request)
-                        : others.call(group, method, request, deadlines.ofCall(), here));
+                errors.withoutLeaders(),
+                () -> RequestMemory.keptDuring(() -> others.atLeader(
+                        partitions.home(Callers.current().qualify(group)),
+                        method,
+                        request,
+                        deadlines.ofCall(),
+                        () -> CompletableFuture.completedFuture(here.apply(request)))));
     }
 
     @Override
@@ -149,35 +158,33 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
     }
 
     private ListGroupsResponse list(ListGroupsRequest request) {
+        if (forwarding == null || request.getCoordinatedHere()) {
+            return listHere(request);
+        }
+        var parts = forwarding
+                .coordinators()
+                .list(
+                        "groups",
+                        GroupServiceGrpc.getListGroupsMethod(),
+                        request.toBuilder().setCoordinatedHere(true).build(),
+                        deadlines.ofCall(),
+                        this::listHere);
+        return ListGroupsResponse.newBuilder()
+                .addAllGroups(parts.responses().stream()
+                        .flatMap(part -> part.getGroupsList().stream())
+                        .sorted(Comparator.comparing(io.millrace.v1.GroupSummary::getName))
+                        .toList())
+                .addAllProblems(parts.problems())
+                .build();
+    }
+
+    private ListGroupsResponse listHere(ListGroupsRequest request) {
         ListGroupsResponse.Builder response = ListGroupsResponse.newBuilder();
         groups.look().ledHere(Callers.current(), deadlines.ofCall()).forEach(one -> response.addGroups(summary(one)));
         if (request.getWithLag()) {
             new GroupLags(groups.look(), deadlines).addTo(response);
         }
-        if (forwarding != null && !request.getCoordinatedHere()) {
-            addOthers(
-                    response,
-                    forwarding,
-                    request.toBuilder().setCoordinatedHere(true).build());
-        }
         return response.build();
-    }
-
-    private void addOthers(ListGroupsResponse.Builder response, Forwarding home, ListGroupsRequest request) {
-        for (int broker : home.others()) {
-            try {
-                response.addAllGroups(
-                        home.callBroker(broker, GroupServiceGrpc.getListGroupsMethod(), request, deadlines.ofCall())
-                                .getGroupsList());
-            } catch (FaultException e) {
-                response.addProblems("Failed to list the groups on broker " + broker + ": "
-                        + e.fault().message());
-            }
-        }
-        List<io.millrace.v1.GroupSummary> sorted = response.getGroupsList().stream()
-                .sorted(Comparator.comparing(io.millrace.v1.GroupSummary::getName))
-                .toList();
-        response.clearGroups().addAllGroups(sorted);
     }
 
     private static io.millrace.v1.GroupSummary summary(GroupSummary group) {

@@ -17,6 +17,7 @@ import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.call.WireBytes;
+import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.common.Faults;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.Position;
@@ -34,6 +35,7 @@ import io.millrace.v1.PositionResult;
 import io.millrace.v1.PositionServiceGrpc;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -55,12 +57,15 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
 
     @Override
     public void claim(ClaimRequest request, StreamObserver<ClaimResponse> responses) {
-        Unary.answer(responses, errors, () -> claim(request));
+        Unary.answerLater(responses, errors, () -> wherever(SplitCalls.CLAIM, request, this::claimHere));
     }
 
     /** Claims partitions for the call that runs on this thread. */
     public ClaimResponse claim(ClaimRequest request) {
-        return wherever(SplitCalls.CLAIM, request, this::claimHere);
+        Forwarding others = others();
+        return others == null
+                ? claimHere(request)
+                : others.call(SplitCalls.CLAIM, request, deadlines.ofCall(), this::claimHere);
     }
 
     private ClaimResponse claimHere(ClaimRequest request) {
@@ -106,7 +111,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
 
     @Override
     public void commit(CommitRequest request, StreamObserver<CommitResponse> responses) {
-        Unary.answer(responses, errors, () -> wherever(SplitCalls.COMMIT, request, this::commit));
+        Unary.answerLater(responses, errors, () -> wherever(SplitCalls.COMMIT, request, this::commit));
     }
 
     private CommitResponse commit(CommitRequest request) {
@@ -134,7 +139,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
 
     @Override
     public void fetchPositions(FetchPositionsRequest request, StreamObserver<FetchPositionsResponse> responses) {
-        Unary.answer(
+        Unary.answerLater(
                 responses,
                 errors,
                 () -> wherever(SplitCalls.positions(request.getTopic()), named(request), this::fetchPositions));
@@ -151,9 +156,15 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
     }
 
     /** Answers a call at the partitions' leaders if the client can reach only this broker, else at this broker. */
-    private <Q, A, I, R> A wherever(SplitCall<Q, A, I, R> split, Q request, Function<Q, A> here) {
-        Forwarding others = ForwardMark.isOnCurrentCall() ? forwarding : null;
-        return others == null ? here.apply(request) : others.call(split, request, deadlines.ofCall(), here);
+    private <Q, A, I, R> CompletableFuture<A> wherever(SplitCall<Q, A, I, R> split, Q request, Function<Q, A> here) {
+        Forwarding others = others();
+        return others == null
+                ? CompletableFuture.completedFuture(here.apply(request))
+                : RequestMemory.keptDuring(() -> others.scatter(split, request, deadlines.ofCall(), here));
+    }
+
+    private @Nullable Forwarding others() {
+        return ForwardMark.isOnCurrentCall() ? forwarding : null;
     }
 
     private FetchPositionsResponse fetchPositions(FetchPositionsRequest request) {

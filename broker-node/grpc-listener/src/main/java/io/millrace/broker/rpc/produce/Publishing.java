@@ -2,7 +2,6 @@ package io.millrace.broker.rpc.produce;
 
 import io.grpc.Context;
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.admission.Grant;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.SplitCalls;
 import io.millrace.broker.metadata.image.Topic;
@@ -30,11 +29,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Stores records of clients without a batch encoder, at the leaders of their partitions. Thread safe. It blocks only
- * for forwarded and atomic requests. The grant of the request covers the memory.
+ * for the local part of a forwarded or atomic request. The grant of the request covers the memory.
  *
  * @param forwarding null: the broker is standalone
  * @param executor builds the responses
@@ -51,10 +51,7 @@ public record Publishing(
      * fault of the request as a whole.
      */
     CompletableFuture<PublishResponse> publish(Caller caller, PublishRequest request) {
-        Grant grant = RequestMemory.ofCurrentCall().take();
-        return CompletableFuture.completedFuture(request)
-                .thenCompose(same -> start(caller, same))
-                .whenComplete((response, failure) -> grant.close());
+        return RequestMemory.keptDuring(() -> start(caller, request));
     }
 
     private CompletableFuture<PublishResponse> start(Caller caller, PublishRequest request) {
@@ -65,32 +62,33 @@ public record Publishing(
                 deadlines.within(request.getTimeoutMillis(), Context.current().getDeadline());
         Forwarding others = ForwardMark.isOnCurrentCall() ? forwarding : null;
         if (request.getExpectedEndsCount() + request.getPositionsCount() > 0) {
-            return CompletableFuture.completedFuture(publishJointly(caller, request, others, deadlineNanos));
+            return publishJointly(caller, request, others, deadlineNanos);
         }
         if (others == null) {
             return plain.publishLater(
                             caller, request.getTopic(), records(request), numbered(request), deadlineNanos, executor)
                     .thenApply(this::response);
         }
-        return CompletableFuture.completedFuture(others.call(
+        return others.scatter(
                 SplitCalls.publish(request.getTopic()),
                 routed(caller, request),
                 deadlineNanos,
-                own -> publishHere(caller, own, deadlineNanos)));
+                own -> publishHere(caller, own, deadlineNanos));
     }
 
-    private PublishResponse publishJointly(
+    private CompletableFuture<PublishResponse> publishJointly(
             Caller caller, PublishRequest request, @Nullable Forwarding others, long deadlineNanos) {
         JointRequest wanted = joint(request);
-        if (others == null) {
-            return response(jointly.publish(caller, wanted, deadlineNanos));
-        }
-        return others.callShard(
-                jointly.shard(caller, wanted),
-                ProduceServiceGrpc.getPublishMethod(),
-                request,
-                deadlineNanos,
-                same -> response(jointly.publish(caller, wanted, deadlineNanos)));
+        Supplier<CompletableFuture<PublishResponse>> here =
+                () -> CompletableFuture.completedFuture(response(jointly.publish(caller, wanted, deadlineNanos)));
+        return others == null
+                ? here.get()
+                : others.atLeader(
+                        jointly.shard(caller, wanted),
+                        ProduceServiceGrpc.getPublishMethod(),
+                        request,
+                        deadlineNanos,
+                        here);
     }
 
     private static JointRequest joint(PublishRequest request) {

@@ -1,7 +1,6 @@
 package io.millrace.broker.rpc.produce;
 
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -10,7 +9,6 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.transaction.TransactionInspector;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.FaultException;
 import io.millrace.v1.ListTransactionsRequest;
 import io.millrace.v1.ListTransactionsResponse;
 import io.millrace.v1.TransactionServiceGrpc;
@@ -43,13 +41,21 @@ public record TransactionListing(
 
     ListTransactionsResponse list(ListTransactionsRequest request) {
         ListTransactionsResponse.Builder response = ListTransactionsResponse.newBuilder();
-        new TransactionInspector(partitions)
-                .active(Callers.current(), Set.copyOf(request.getTopicsList()), request.getAfter(), PAGE + 1)
-                .forEach(one -> response.addTransactions(TransactionWire.summary(one)));
-        if (forwarding != null
-                && !request.getCoordinatedHere()
-                && partitions.image().formats() >= Formats.THIRD) {
-            addOthers(response, request.toBuilder().setCoordinatedHere(true).build(), forwarding);
+        if (forwarding == null
+                || request.getCoordinatedHere()
+                || partitions.image().formats() < Formats.THIRD) {
+            response.mergeFrom(listHere(request));
+        } else {
+            var parts = forwarding
+                    .coordinators()
+                    .list(
+                            "transactions",
+                            TransactionServiceGrpc.getListTransactionsMethod(),
+                            request.toBuilder().setCoordinatedHere(true).build(),
+                            deadlines.ofCallAtMost(LIST_TIMEOUT),
+                            this::listHere);
+            parts.responses().forEach(response::mergeFrom);
+            response.addAllProblems(parts.problems());
         }
         Map<String, TransactionSummary> byId = new TreeMap<>();
         response.getTransactionsList().forEach(one -> byId.put(one.getTransactionalId(), one));
@@ -59,24 +65,11 @@ public record TransactionListing(
                 .build();
     }
 
-    private void addOthers(
-            ListTransactionsResponse.Builder response, ListTransactionsRequest request, Forwarding cluster) {
-        partitions.image().slots().stream()
-                .distinct()
-                .filter(shard -> partitions.leader(shard).broker() == LeaderTable.UNKNOWN)
-                .forEach(shard -> response.addProblems(
-                        "Failed to list the transactions of shard " + shard + ": it has no leader."));
-        for (int broker : cluster.others()) {
-            try {
-                response.mergeFrom(cluster.callBroker(
-                        broker,
-                        TransactionServiceGrpc.getListTransactionsMethod(),
-                        request,
-                        deadlines.ofCallAtMost(LIST_TIMEOUT)));
-            } catch (FaultException e) {
-                response.addProblems("Failed to list the transactions on broker " + broker + ": "
-                        + e.fault().message());
-            }
-        }
+    private ListTransactionsResponse listHere(ListTransactionsRequest request) {
+        ListTransactionsResponse.Builder response = ListTransactionsResponse.newBuilder();
+        new TransactionInspector(partitions)
+                .active(Callers.current(), Set.copyOf(request.getTopicsList()), request.getAfter(), PAGE + 1)
+                .forEach(one -> response.addTransactions(TransactionWire.summary(one)));
+        return response.build();
     }
 }

@@ -4,7 +4,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
-import io.millrace.broker.admission.Grant;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.metadata.image.Formats;
@@ -35,6 +34,7 @@ import io.millrace.v1.WriteTransactionRequest;
 import io.millrace.v1.WriteTransactionResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for transactions. It only translates between messages and the core. */
@@ -169,19 +169,20 @@ public final class TransactionService extends TransactionServiceGrpc.Transaction
             Q request,
             Function<Caller, CompletableFuture<A>> here) {
         Forwarding others = ForwardMark.isOnCurrentCall() ? forwarding : null;
-        Function<Caller, CompletableFuture<A>> call = caller -> {
+        Caller caller = Callers.current();
+        Supplier<CompletableFuture<A>> call = () -> {
             partitions.requireFormats(Formats.THIRD, "A transaction");
-            int leader = others == null ? Forwarding.HERE : others.leader(partitions.home(caller.qualify(id)));
-            return others == null || leader == Forwarding.HERE
+            return others == null
                     ? here.apply(caller)
-                    : CompletableFuture.completedFuture(others.callBroker(leader, method, request, deadlines.ofCall()));
+                    : others.atLeader(
+                            partitions.home(caller.qualify(id)),
+                            method,
+                            request,
+                            deadlines.ofCall(),
+                            () -> here.apply(caller));
         };
-        Unary.answerLater(responses, others == null ? errors : errors.withoutLeaders(), () -> {
-            Grant grant = RequestMemory.ofCurrentCall().take();
-            return CompletableFuture.completedFuture(Callers.current())
-                    .thenCompose(call)
-                    .whenComplete((response, failure) -> grant.close());
-        });
+        Unary.answerLater(
+                responses, others == null ? errors : errors.withoutLeaders(), () -> RequestMemory.keptDuring(call));
     }
 
     @Override

@@ -6,6 +6,8 @@ import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,14 @@ public final class RequestMemory {
     /** Returns that of the call whose handler runs on this thread. */
     public static RequestMemory ofCurrentCall() {
         return Objects.requireNonNull(KEY.get(), "This method must be called from a gRPC call handler");
+    }
+
+    /** Starts the work of the current unary call, and keeps the memory of its request until that work has ended. */
+    public static <A> CompletableFuture<A> keptDuring(Supplier<CompletableFuture<A>> work) {
+        Grant grant = ofCurrentCall().take();
+        return CompletableFuture.completedFuture(work)
+                .thenCompose(Supplier::get)
+                .whenComplete((response, failure) -> grant.close());
     }
 
     void set(Grant next) {

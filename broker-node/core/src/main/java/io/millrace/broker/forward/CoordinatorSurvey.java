@@ -1,0 +1,54 @@
+package io.millrace.broker.forward;
+
+import io.grpc.MethodDescriptor;
+import io.millrace.broker.cluster.LeaderTable;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
+import io.millrace.error.Fault;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+
+/** Collects a list of groups or transactions from all their coordinators at the same time. Thread safe. */
+public record CoordinatorSurvey(Router router, Partitions partitions, Forwarding forwarding) {
+    /** The responses of the brokers, and one message for each broker or shard whose part is missing. */
+    public record Parts<A>(List<A> responses, List<String> problems) {}
+
+    /**
+     * Blocks for up to the deadline.
+     *
+     * @param subject what is listed, in the plural
+     * @param request limits a broker to what it coordinates
+     * @param here returns the part of this broker; its fault is thrown
+     */
+    public <Q, A> Parts<A> list(
+            String subject, MethodDescriptor<Q, A> method, Q request, long deadlineNanos, Function<Q, A> here) {
+        Parts<A> parts = new Parts<>(new ArrayList<>(), new ArrayList<>());
+        Set<Integer> brokers = new TreeSet<>(Set.of(router.self()));
+        ClusterImage image = partitions.image();
+        for (int shard : image.servingShards()) {
+            int leader = partitions.leader(shard).broker();
+            if (leader != LeaderTable.UNKNOWN) {
+                brokers.add(leader);
+            } else if (image.slots().contains(shard)) {
+                parts.problems().add("Failed to list the " + subject + " of shard " + shard + ": it has no leader.");
+            }
+        }
+        Router.Call<A> call = to ->
+                to.isLocal() ? to.scope().supply(() -> here.apply(request)) : forwarding.query(to, method, request);
+        router.await(deadlineNanos, scope -> router.atEveryBroker(scope, brokers, call))
+                .forEach((broker, result) -> {
+                    Fault fault = result.fault();
+                    if (fault == null || router.isLocal(broker)) {
+                        parts.responses().add(result.get());
+                    } else {
+                        parts.problems()
+                                .add("Failed to list the " + subject + " on broker " + broker + ": " + fault.message());
+                    }
+                });
+        return parts;
+    }
+}
