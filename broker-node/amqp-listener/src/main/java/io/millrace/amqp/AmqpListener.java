@@ -2,7 +2,7 @@ package io.millrace.amqp;
 
 import io.millrace.amqp.manage.AmqpMessaging;
 import io.millrace.amqp.publish.Publisher;
-import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.QueueOperations;
 import io.millrace.amqp.server.AmqpServer;
 import io.millrace.amqp.server.Services;
 import io.millrace.amqp.topology.AmqpQueues;
@@ -35,7 +35,7 @@ public final class AmqpListener implements AutoCloseable {
 
     private final FrontEndContext context;
     private final EventLoopGroup loops;
-    private final QueueRouter router;
+    private final QueueOperations operations;
     private final AmqpQueues queues;
     private final Publisher publisher;
     private final ExchangesByVhost exchanges;
@@ -51,11 +51,11 @@ public final class AmqpListener implements AutoCloseable {
         this.context = context;
         BrokerConfig.Limits limits = config.limits();
         loops = new MultiThreadIoEventLoopGroup(config.machine().listenerThreads(), NioIoHandler.newFactory());
-        router = new QueueRouter(core, context);
-        queues = new AmqpQueues(core, config, router, context);
-        publisher = new Publisher(core, router, loops, context.time(), context);
+        operations = new QueueOperations(core, context);
+        queues = new AmqpQueues(core, config, operations, context);
+        publisher = new Publisher(core, operations, loops, context.time(), context);
         exchanges = new ExchangesByVhost(core, queues, context.calls());
-        maintenance = new QueueMaintenance(core, queues, exchanges, router, publisher, context);
+        maintenance = new QueueMaintenance(core, queues, exchanges, operations, publisher, context);
         core.queues().dispatch().listen(maintenance);
         unroutable = new UnroutableMeter(core.management().survey(), context.time());
         Services services = new Services(
@@ -128,7 +128,7 @@ public final class AmqpListener implements AutoCloseable {
     @Override
     public void close() {
         if (!loops.isShuttingDown()) {
-            router.close();
+            operations.close();
             loops.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS);
         }
     }

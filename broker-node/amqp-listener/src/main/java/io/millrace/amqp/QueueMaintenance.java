@@ -3,7 +3,7 @@ package io.millrace.amqp;
 import io.millrace.amqp.publish.DeadLetterMoves;
 import io.millrace.amqp.publish.Publisher;
 import io.millrace.amqp.queue.AmqpQueue;
-import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.QueueOperations;
 import io.millrace.amqp.topology.AmqpQueues;
 import io.millrace.amqp.topology.ExchangesByVhost;
 import io.millrace.amqp.topology.UnusedQueues;
@@ -23,12 +23,12 @@ public final class QueueMaintenance implements QueueListener {
             Core core,
             AmqpQueues queues,
             ExchangesByVhost exchanges,
-            QueueRouter router,
+            QueueOperations operations,
             Publisher publisher,
             FrontEndContext context) {
-        this.deadLetters = new DeadLetterMoves(core.queues(), exchanges, router, publisher, context);
+        this.deadLetters = new DeadLetterMoves(core.queues(), exchanges, operations, publisher, context);
         this.queues = queues;
-        this.unused = new UnusedQueues(core.partitions(), queues, router, context.nanos());
+        this.unused = new UnusedQueues(core.partitions(), queues, operations, context.nanos());
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.millrace.amqp.publish;
 import com.google.common.collect.Maps;
 import com.google.common.primitives.ImmutableLongArray;
 import io.millrace.amqp.queue.AmqpQueue;
-import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.QueueOperations;
 import io.millrace.amqp.topology.ExchangesByVhost;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Lane;
@@ -54,7 +54,7 @@ public final class DeadLetterMoves {
 
     private final QueueCore core;
     private final ExchangesByVhost exchanges;
-    private final QueueRouter router;
+    private final QueueOperations operations;
     private final Publisher publisher;
     private final Executor calls;
     private final LongSupplier nanos;
@@ -76,12 +76,12 @@ public final class DeadLetterMoves {
     public DeadLetterMoves(
             QueueCore core,
             ExchangesByVhost exchanges,
-            QueueRouter router,
+            QueueOperations operations,
             Publisher publisher,
             FrontEndContext context) {
         this.core = core;
         this.exchanges = exchanges;
-        this.router = router;
+        this.operations = operations;
         this.publisher = publisher;
         this.calls = context.calls();
         this.nanos = context.nanos();
@@ -114,7 +114,7 @@ public final class DeadLetterMoves {
     /** A broker that knows no leader must not begin, or every replica would publish the letters during an election. */
     private void beginLed(SelectedTopics selected) {
         AmqpQueue.of(selected.in(topics())).stream()
-                .filter(router::isKnownLeader)
+                .filter(operations::isKnownLeader)
                 .forEach(this::begin);
     }
 
@@ -128,7 +128,7 @@ public final class DeadLetterMoves {
                 && queue.topic().state() == Topic.State.LIVE
                 && queue.isDeclared()
                 && !queue.policy().keepsDeadMessages()
-                && router.isLedHere(queue);
+                && operations.isLedHere(queue);
     }
 
     /** @param offsets in the order of their deaths; some may have no row or record any more */

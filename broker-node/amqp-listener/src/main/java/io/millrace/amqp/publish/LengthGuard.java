@@ -2,7 +2,7 @@ package io.millrace.amqp.publish;
 
 import com.google.common.collect.Lists;
 import io.millrace.amqp.queue.AmqpQueue;
-import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.QueueOperations;
 import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.queue.worker.QueueStats;
@@ -32,7 +32,7 @@ final class LengthGuard {
     private static final int PAUSE_MILLIS = 20;
 
     private final Supplier<AmqpQueue> queue;
-    private final QueueRouter router;
+    private final QueueOperations operations;
     private final EventLoop loop;
     private final Executor calls;
     private final Deque<Waiter> waiting = new ArrayDeque<>();
@@ -45,10 +45,10 @@ final class LengthGuard {
     /** @param append stores the message, and calls its argument once with the result */
     private record Waiter(int bytes, Consumer<Consumer<@Nullable Fault>> append, Consumer<@Nullable Fault> answer) {}
 
-    /** @param calls runs calls that block */
-    LengthGuard(Supplier<AmqpQueue> queue, QueueRouter router, EventLoop loop, Executor calls) {
+    /** @param calls runs the steps of a count */
+    LengthGuard(Supplier<AmqpQueue> queue, QueueOperations operations, EventLoop loop, Executor calls) {
         this.queue = queue;
-        this.router = router;
+        this.operations = operations;
         this.loop = loop;
         this.calls = calls;
     }
@@ -88,8 +88,8 @@ final class LengthGuard {
 
     /** @param isSecond whether the queue was full a moment ago: an ack may have been on its way then */
     private void look(List<Waiter> some, boolean isSecond) {
-        var unused = CompletableFuture.completedFuture(queue.get())
-                .thenApplyAsync(router::status, calls)
+        var unused = operations
+                .status(queue.get(), calls)
                 .whenComplete((status, failure) -> loop.execute(() -> {
                     if (failure == null) {
                         decide(some, status, isSecond);

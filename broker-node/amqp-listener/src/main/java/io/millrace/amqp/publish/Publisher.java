@@ -2,7 +2,7 @@ package io.millrace.amqp.publish;
 
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Message;
-import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.QueueOperations;
 import io.millrace.amqp.reply.ReplyAddress;
 import io.millrace.amqp.reply.ReplyRoutes;
 import io.millrace.amqp.state.Deaths.Reason;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
 /** Appends the messages of all clients to the topics of their queues. Thread safe. */
 public final class Publisher {
     private final Core core;
-    private final QueueRouter router;
+    private final QueueOperations operations;
     private final EventLoopGroup loops;
     private final Executor calls;
     private final InstantSource clock;
@@ -60,10 +60,10 @@ public final class Publisher {
     private final Map<UUID, AmqpQueue> expiring = new ConcurrentHashMap<>();
 
     public Publisher(
-            Core core, QueueRouter router, EventLoopGroup loops, InstantSource clock, FrontEndContext context) {
+            Core core, QueueOperations operations, EventLoopGroup loops, InstantSource clock, FrontEndContext context) {
         this.core = core;
         this.batchMemory = new Admission(core.admission().limitBytes(Lane.APPEND), 0, Duration.ZERO);
-        this.router = router;
+        this.operations = operations;
         this.loops = loops;
         this.calls = context.calls();
         this.indexes = new LazyIndexes(core.metadata(), calls);
@@ -138,7 +138,7 @@ public final class Publisher {
         append(target, envelope, envelope.message(body), fault -> {
             if (fault != null) {
                 stored.completeExceptionally(fault.asException());
-            } else if (router.exists(target.queue())) {
+            } else if (operations.exists(target.queue())) {
                 stored.complete(true);
             } else {
                 stored.completeExceptionally(Faults.failed(
@@ -196,7 +196,7 @@ public final class Publisher {
                 expiring.put(topic, queue);
             }
             // A deleted queue has dropped its messages.
-            stored.accept(fault == null || router.exists(queue) ? fault : null);
+            stored.accept(fault == null || operations.exists(queue) ? fault : null);
         };
         boolean needsIndex = target.isDelayed()
                 || queue.policy().priority(envelope.head().read().priority()) > 0;
@@ -219,7 +219,8 @@ public final class Publisher {
         if (queue.policy().refusesSurplus()) {
             return guards.computeIfAbsent(
                     queue.topic().id(),
-                    id -> new LengthGuard(() -> queue.asOf(core.partitions().image()), router, loops.next(), calls));
+                    id -> new LengthGuard(
+                            () -> queue.asOf(core.partitions().image()), operations, loops.next(), calls));
         }
         LengthGuard former = guards.get(queue.topic().id());
         return former != null && former.hasWaiting() ? former : null;
@@ -232,7 +233,12 @@ public final class Publisher {
                 : senders.computeIfAbsent(
                         topic.id(),
                         id -> new BatchSender(
-                                new QueueTopic(topic), router.retry(topic), batchMemory, loops.next(), clock, nanos));
+                                new QueueTopic(topic),
+                                operations.retry(topic),
+                                batchMemory,
+                                loops.next(),
+                                clock,
+                                nanos));
     }
 
     /** Whether a message was not stored because a queue is full, and refuses further messages. */
@@ -249,7 +255,7 @@ public final class Publisher {
 
         @Override
         public CompletableFuture<?> append(ByteBuffer batch, long deadlineNanos) {
-            return router.append(topic, batch, deadlineNanos);
+            return operations.append(topic, batch, deadlineNanos);
         }
 
         @Override
@@ -294,7 +300,7 @@ public final class Publisher {
             AmqpQueue queue = expiring.remove(topic);
             // A publish must not delay x-expires. Such a queue ends, or its use has the same effect.
             if (queue != null && queue.policy().expiresMillis() < 0) {
-                router.use(queue);
+                operations.use(queue);
             }
         }
     }

@@ -3,7 +3,7 @@ package io.millrace.amqp.topology;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Declaration;
 import io.millrace.amqp.queue.QueueLeader;
-import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.QueueOperations;
 import io.millrace.amqp.queue.Replies;
 import io.millrace.amqp.queue.Vhosts;
 import io.millrace.amqp.wire.AmqpException;
@@ -49,7 +49,7 @@ public final class AmqpQueues {
     private static final Logger LOG = LoggerFactory.getLogger(AmqpQueues.class);
 
     private final Core core;
-    private final QueueRouter router;
+    private final QueueOperations operations;
     private final Executor calls;
     private final Consumers consumers = new Consumers();
     private final Map<QualifiedName, CompletableFuture<?>> turns = new ConcurrentHashMap<>();
@@ -58,15 +58,15 @@ public final class AmqpQueues {
     private final ExclusiveQueues exclusive;
     private final AutoDeletes autoDeletes;
 
-    public AmqpQueues(Core core, BrokerConfig config, QueueRouter router, FrontEndContext context) {
+    public AmqpQueues(Core core, BrokerConfig config, QueueOperations operations, FrontEndContext context) {
         LongSupplier nanos = context.nanos();
         this.core = core;
-        this.router = router;
+        this.operations = operations;
         this.calls = context.calls();
-        this.topics = new QueueTopics(core, config, router, rejects, calls, nanos);
+        this.topics = new QueueTopics(core, config, operations, rejects, calls, nanos);
         this.exclusive = new ExclusiveQueues(
-                config.cluster().brokerId(), core.partitions(), context.health(), this, router, nanos);
-        this.autoDeletes = new AutoDeletes(core.metadata(), this, router, consumers, nanos);
+                config.cluster().brokerId(), core.partitions(), context.health(), this, operations, nanos);
+        this.autoDeletes = new AutoDeletes(core.metadata(), this, operations, consumers, nanos);
     }
 
     /** The figures of a queue: messages that wait, and consumers. */
@@ -201,7 +201,7 @@ public final class AmqpQueues {
 
     private Figures use(AmqpQueue queue) {
         if (queue.policy().expiresMillis() > 0) {
-            router.use(queue);
+            operations.use(queue);
         }
         return figures(queue);
     }
@@ -212,7 +212,7 @@ public final class AmqpQueues {
     }
 
     private Figures figures(AmqpQueue queue) {
-        QueueStats status = router.status(queue);
+        QueueStats status = operations.status(queue);
         return new Figures(
                 queue.name(),
                 queue.policy().kept(status.ready()),
@@ -225,7 +225,7 @@ public final class AmqpQueues {
         return run(() -> {
             AmqpQueue queue = get(name, connection);
             topics.applyLimits(queue);
-            return router.purge(queue);
+            return operations.purge(queue);
         });
     }
 
@@ -323,7 +323,7 @@ public final class AmqpQueues {
                             : CompletableFuture.completedFuture(false);
                 })
                 .exceptionally(failure -> {
-                    if (router.exists(queue)) {
+                    if (operations.exists(queue)) {
                         LOG.warn("Failed to {} queue {}: {}", what, queue.qualifiedName(), failure.getMessage());
                     }
                     return false;
@@ -332,7 +332,7 @@ public final class AmqpQueues {
 
     /** Returns the leader of a queue, for its workers. */
     public QueueLeader leader(AmqpQueue queue) {
-        return router.workers(queue);
+        return operations.workers(queue);
     }
 
     /**

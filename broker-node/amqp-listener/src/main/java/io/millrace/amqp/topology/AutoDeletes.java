@@ -1,7 +1,7 @@
 package io.millrace.amqp.topology;
 
 import io.millrace.amqp.queue.AmqpQueue;
-import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.QueueOperations;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.image.Topic;
@@ -32,7 +32,7 @@ final class AutoDeletes {
 
     private final MetadataShard metadata;
     private final AmqpQueues queues;
-    private final QueueRouter router;
+    private final QueueOperations operations;
     private final Consumers consumers;
     private final LongSupplier nanos;
     private final SelectedTopics marked =
@@ -42,10 +42,14 @@ final class AutoDeletes {
     private final Map<UUID, Long> consumedNanos = new ConcurrentHashMap<>();
 
     AutoDeletes(
-            MetadataShard metadata, AmqpQueues queues, QueueRouter router, Consumers consumers, LongSupplier nanos) {
+            MetadataShard metadata,
+            AmqpQueues queues,
+            QueueOperations operations,
+            Consumers consumers,
+            LongSupplier nanos) {
         this.metadata = metadata;
         this.queues = queues;
-        this.router = router;
+        this.operations = operations;
         this.consumers = consumers;
         this.nanos = nanos;
     }
@@ -99,7 +103,8 @@ final class AutoDeletes {
     /** Blocks. The checks that need no call are last, so that they are the most recent. */
     private boolean isSpent(AmqpQueue queue) {
         return (queue.declared().exclusive()
-                        || (!router.isMoving(queue) && router.status(queue).consumers() == 0))
+                        || (!operations.isMoving(queue)
+                                && operations.status(queue).consumers() == 0))
                 && !hasConsumersHere(queue)
                 && !lacksMark(queue);
     }
@@ -116,7 +121,7 @@ final class AutoDeletes {
             }
         }
         List<AmqpQueue> ledHere = AmqpQueue.of(marked.in(metadata.image().topics())).stream()
-                .filter(queue -> router.isKnownLeader(queue) && !hasConsumersHere(queue))
+                .filter(queue -> operations.isKnownLeader(queue) && !hasConsumersHere(queue))
                 .toList();
         consumedNanos
                 .keySet()
@@ -127,7 +132,7 @@ final class AutoDeletes {
     private void look(AmqpQueue queue) {
         UUID id = queue.entry().id();
         long since = consumedNanos.computeIfAbsent(id, any -> nanos.getAsLong());
-        var unused = router.localState(queue).thenAccept(standing -> {
+        var unused = operations.localState(queue).thenAccept(standing -> {
             if (standing.consumers() > 0) {
                 consumedNanos.replace(id, nanos.getAsLong());
             } else if (nanos.getAsLong() - since > PATIENCE.toNanos() && !queues.isChanging(queue)) {

@@ -1,7 +1,7 @@
 package io.millrace.amqp.topology;
 
 import io.millrace.amqp.queue.AmqpQueue;
-import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.QueueOperations;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.image.Topic;
@@ -35,7 +35,7 @@ final class ExclusiveQueues {
     private final Partitions partitions;
     private final ClusterHealth health;
     private final AmqpQueues queues;
-    private final QueueRouter router;
+    private final QueueOperations operations;
     private final LongSupplier nanos;
 
     /** The owners whose connections to this broker are open. */
@@ -51,13 +51,13 @@ final class ExclusiveQueues {
             Partitions partitions,
             ClusterHealth health,
             AmqpQueues queues,
-            QueueRouter router,
+            QueueOperations operations,
             LongSupplier nanos) {
         this.self = Integer.toString(self);
         this.partitions = partitions;
         this.health = health;
         this.queues = queues;
-        this.router = router;
+        this.operations = operations;
         this.nanos = nanos;
     }
 
@@ -134,7 +134,7 @@ final class ExclusiveQueues {
                         hasEnded(topic) || now - lostSinceNanos.getOrDefault(broker(topic), now) > PATIENCE.toNanos())
                 .toList();
         for (AmqpQueue queue : AmqpQueue.of(due)) {
-            if (!queues.isChanging(queue) && (hasEnded(queue.topic()) || router.isKnownLeader(queue))) {
+            if (!queues.isChanging(queue) && (hasEnded(queue.topic()) || operations.isKnownLeader(queue))) {
                 queues.deleteLater(queue, this::isAbandoned);
             }
         }

@@ -2,9 +2,10 @@ package io.millrace.amqp.topology;
 
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Declaration;
-import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.QueueOperations;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.forward.queue.ListenerQueues;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -35,18 +36,18 @@ final class QueueTopics {
     private final Executor calls;
     private final LongSupplier nanos;
     private final QueueDeclares declares;
-    private final QueueRouter router;
+    private final QueueOperations operations;
     private final PendingRejects rejects;
 
     /** @param calls runs calls that block */
     QueueTopics(
             Core core,
             BrokerConfig config,
-            QueueRouter router,
+            QueueOperations operations,
             PendingRejects rejects,
             Executor calls,
             LongSupplier nanos) {
-        this.router = router;
+        this.operations = operations;
         this.rejects = rejects;
         this.core = core;
         this.config = config;
@@ -69,7 +70,7 @@ final class QueueTopics {
                 + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
         Topics.Request wanted =
                 new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(declaration), "", declared);
-        return declares.declare(QueueRouter.caller(queue.namespace()), wanted, name, settings, deadline())
+        return declares.declare(ListenerQueues.caller(queue.namespace()), wanted, name, settings, deadline())
                 .thenApply(done -> true);
     }
 
@@ -115,10 +116,10 @@ final class QueueTopics {
     void applyLimits(AmqpQueue queue) {
         try {
             if (queue.hasDeadLetters()) {
-                var unused = router.status(queue);
+                var unused = operations.status(queue);
             }
         } catch (FaultException e) {
-            if (router.exists(queue)) {
+            if (operations.exists(queue)) {
                 throw e;
             }
         }
@@ -126,7 +127,7 @@ final class QueueTopics {
 
     private CompletableFuture<Boolean> discard(QueueAdmin.Named known, boolean keepsTopic) {
         if (!keepsTopic) {
-            return declares.discard(QueueRouter.caller(known.topic().namespace()), known, deadline())
+            return declares.discard(ListenerQueues.caller(known.topic().namespace()), known, deadline())
                     .thenApply(done -> true);
         }
         return run(() -> {

@@ -1,7 +1,7 @@
 package io.millrace.amqp.topology;
 
 import io.millrace.amqp.queue.AmqpQueue;
-import io.millrace.amqp.queue.QueueRouter;
+import io.millrace.amqp.queue.QueueOperations;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.queue.worker.QueueReason;
@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 public final class UnusedQueues {
     private final Partitions partitions;
     private final AmqpQueues queues;
-    private final QueueRouter router;
+    private final QueueOperations operations;
     private final LongSupplier nanos;
 
     /** When each queue was used last, by its id. */
@@ -31,10 +31,10 @@ public final class UnusedQueues {
 
     private record Use(long nanos, long expiresMillis) {}
 
-    public UnusedQueues(Partitions partitions, AmqpQueues queues, QueueRouter router, LongSupplier nanos) {
+    public UnusedQueues(Partitions partitions, AmqpQueues queues, QueueOperations operations, LongSupplier nanos) {
         this.partitions = partitions;
         this.queues = queues;
-        this.router = router;
+        this.operations = operations;
         this.nanos = nanos;
     }
 
@@ -46,7 +46,7 @@ public final class UnusedQueues {
     /** Deletes the queues that are due. */
     public void look() {
         List<AmqpQueue> ledHere = AmqpQueue.of(expiring.in(partitions.image().topics())).stream()
-                .filter(queue -> queue.policy().expiresMillis() > 0 && router.isLedHere(queue))
+                .filter(queue -> queue.policy().expiresMillis() > 0 && operations.isLedHere(queue))
                 .toList();
         used.keySet()
                 .retainAll(ledHere.stream().map(queue -> queue.entry().id()).collect(Collectors.toSet()));
@@ -61,7 +61,7 @@ public final class UnusedQueues {
                 (any, known) -> known != null && known.expiresMillis() == expiresMillis
                         ? known
                         : new Use(nanos.getAsLong(), expiresMillis));
-        var unused = router.localState(queue).thenAccept(state -> {
+        var unused = operations.localState(queue).thenAccept(state -> {
             if (state.reason() != QueueReason.NO_WORKERS) {
                 used(id);
             } else if (nanos.getAsLong() - last.nanos() > TimeUnit.MILLISECONDS.toNanos(expiresMillis)

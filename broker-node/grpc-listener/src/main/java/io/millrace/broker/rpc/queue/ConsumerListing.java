@@ -2,8 +2,11 @@ package io.millrace.broker.rpc.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.collect.Maps;
 import com.google.common.hash.Hashing;
-import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.forward.queue.QueueRouter;
+import io.millrace.broker.metadata.routing.Destination;
+import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
@@ -12,18 +15,20 @@ import io.millrace.broker.queue.worker.UnackedMessage;
 import io.millrace.broker.queue.worker.Worker;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
-import io.millrace.error.FaultException;
+import io.millrace.error.Fault;
 import io.millrace.v1.ListConsumersRequest;
 import io.millrace.v1.ListConsumersResponse;
 import io.millrace.v1.QueueConsumerInfo;
 import io.millrace.v1.QueueServiceGrpc;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Collects the consumers of a queue from the leaders of its partitions. For one call; blocks. */
 final class ConsumerListing {
@@ -36,49 +41,55 @@ final class ConsumerListing {
             .thenComparing(QueueConsumerInfo::getId);
 
     private final QueueCore queues;
-    private final RemotePartitions remote;
+    private final QueueRouter router;
     private final Deadlines deadlines;
     private final Map<String, QueueConsumerInfo> byId = new HashMap<>();
     private final ListConsumersResponse.Builder response = ListConsumersResponse.newBuilder();
 
-    ConsumerListing(QueueCore queues, RemotePartitions remote, Deadlines deadlines) {
+    ConsumerListing(QueueCore queues, QueueRouter router, Deadlines deadlines) {
         this.queues = queues;
-        this.remote = remote;
+        this.router = router;
         this.deadlines = deadlines;
     }
 
     ListConsumersResponse list(ListConsumersRequest request) {
         Named queue = queues.admin().get(Callers.current(), request.getQueue());
-        Map<Integer, List<Integer>> byLeader =
-                remote.partitions().numbers(queue.topic(), request.getPartitionsList()).stream()
-                        .distinct()
-                        .collect(Collectors.groupingBy(number -> remote.leader(queue.topic(), number)));
-        byLeader.forEach((leader, numbers) -> {
-            try {
-                if (leader == Forwarding.HERE) {
-                    addOwn(queue, numbers);
-                } else {
-                    addRemote(
-                            leader,
-                            request.toBuilder()
-                                    .clearPartitions()
-                                    .addAllPartitions(numbers)
-                                    .build());
-                }
-            } catch (FaultException e) {
-                if (byLeader.size() == 1) {
-                    throw e;
-                }
-                response.addProblems(e.fault().message());
-            }
-        });
+        Set<Integer> numbers =
+                new LinkedHashSet<>(router.partitions().numbers(queue.topic(), request.getPartitionsList()));
+        numbers.forEach(number -> Partitions.idOf(queue.topic(), number)); // An unknown partition fails the request.
+        Map<Integer, ItemResult<Boolean>> results = router.byBroker(
+                numbers,
+                number -> router.leader(queue.topic(), number),
+                deadlines.ofCall(),
+                (leader, some) -> addFrom(leader, queue, request, some)
+                        .thenApply(done -> Maps.toMap(some, number -> ItemResult.of(true))));
+        List<Fault> faults = results.values().stream()
+                .flatMap(result -> Stream.ofNullable(result.fault()))
+                .distinct()
+                .toList();
+        if (faults.size() == 1 && ItemResult.succeeded(results).isEmpty()) {
+            throw faults.get(0).asException(); // The only leader has failed.
+        }
+        faults.forEach(fault -> response.addProblems(fault.message()));
         byId.values().stream().sorted(OLDEST_FIRST).limit(MAX_CONSUMERS).forEach(response::addConsumers);
         return response.setTruncated(response.getTruncated() || byId.size() > MAX_CONSUMERS)
                 .build();
     }
 
-    private void addRemote(int leader, ListConsumersRequest request) {
-        ListConsumersResponse part = remote.call(leader, QueueServiceGrpc.getListConsumersMethod(), request);
+    /** All steps run on the thread of the call. */
+    private CompletableFuture<Void> addFrom(
+            Destination leader, Named queue, ListConsumersRequest request, List<Integer> numbers) {
+        if (leader.isLocal()) {
+            return CompletableFuture.runAsync(
+                    () -> addOwn(queue, numbers), leader.scope().executor());
+        }
+        ListConsumersRequest part =
+                request.toBuilder().clearPartitions().addAllPartitions(numbers).build();
+        return router.query(leader, QueueServiceGrpc.getListConsumersMethod(), part)
+                .thenAccept(this::addRemote);
+    }
+
+    private void addRemote(ListConsumersResponse part) {
         part.getConsumersList().forEach(this::add);
         response.setUnclaimed(response.getUnclaimed() + part.getUnclaimed())
                 .setTruncated(response.getTruncated() || part.getTruncated());
@@ -87,7 +98,7 @@ final class ConsumerListing {
     private void addOwn(Named queue, List<Integer> numbers) {
         Map<Worker.Identity, LongSummaryStatistics> ages = new HashMap<>();
         for (int number : numbers) {
-            Partitions.Place place = remote.partitions().place(queue.topic(), number);
+            Partitions.Place place = router.partitions().place(queue.topic(), number);
             for (UnackedMessage one :
                     await(queue, queues.dispatch().unacked(place, queue.queue().id()))) {
                 if (one.holder() == null) {

@@ -1,6 +1,7 @@
 package io.millrace.broker.rpc.queue;
 
 import com.google.protobuf.ByteString;
+import io.millrace.broker.forward.queue.OperatorRequests;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.queue.admin.MessageScan;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
@@ -27,7 +28,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Answers BrowseQueue, with pages that are limited in count, bytes and time. Thread safe; blocks. */
-record MessagePages(QueueCore queues, RemotePartitions remote, Deadlines deadlines) {
+record MessagePages(QueueCore queues, OperatorRequests routed, Deadlines deadlines) {
     private static final int USUAL_PAGE = 100;
     private static final int LARGEST_PAGE = 1_000;
     private static final int PAGE_BYTES = 1 << 20;
@@ -55,8 +56,12 @@ record MessagePages(QueueCore queues, RemotePartitions remote, Deadlines deadlin
 
     private BrowseQueueResponse atAnyReplica(Named queue, BrowseQueueRequest request) {
         int partition = request.getPartition();
-        return remote.forward(request.getQueue(), partition, QueueServiceGrpc.getBrowseQueueMethod(), request)
-                .orElseGet(() -> page(
+        return routed.atReplica(
+                request.getQueue(),
+                partition,
+                QueueServiceGrpc.getBrowseQueueMethod(),
+                request,
+                same -> page(
                         MessageScan.ofRows(queues, queue, partition, request.getDead(), deadlines.ofCall()), request));
     }
 
@@ -97,7 +102,7 @@ record MessagePages(QueueCore queues, RemotePartitions remote, Deadlines deadlin
     }
 
     private BrowseQueueResponse atLeader(Named queue, BrowseQueueRequest request) {
-        BrowseQueueResponse page = remote.atLeader(
+        BrowseQueueResponse page = routed.atLeader(
                 queue.topic(),
                 request.getPartition(),
                 QueueServiceGrpc.getBrowseQueueMethod(),

@@ -8,6 +8,8 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.forward.queue.OperatorRequests;
+import io.millrace.broker.forward.queue.QueueRouter;
 import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
@@ -33,6 +35,7 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.broker.rpc.call.PartitionRanges;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.common.Faults;
@@ -90,7 +93,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     private final QueueCore queues;
     private final Partitions partitions;
     private final @Nullable Forwarding forwarding;
-    private final RemotePartitions remote;
+
     private final DeadMessageResolver resolver;
     private final Errors errors;
     private final Deadlines deadlines;
@@ -110,13 +113,21 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         this.queues = core.queues();
         this.partitions = core.partitions();
         this.forwarding = forwarding;
-        this.remote = new RemotePartitions(partitions, forwarding, deadlines, errors);
         this.resolver = new DeadMessageResolver(queues, messaging::restore);
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
         this.random = random;
         this.wallClock = wallClock;
+    }
+
+    /** Returns the router of the current call. A call that another broker has forwarded is not forwarded again. */
+    private QueueRouter router() {
+        return QueueRouter.of(queues, ForwardMark.isRelayed() ? null : forwarding);
+    }
+
+    private OperatorRequests routed() {
+        return new OperatorRequests(router(), Callers.current(), deadlines::ofCall);
     }
 
     private QueueAdmin admin() {
@@ -174,8 +185,8 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         if (Callers.current().may(Operation.READ, Resource.queue(request.getQueue()))) {
             new ParkedKeys(admin()).of(known).forEach(key -> response.addParked(QueueWire.parked(key)));
         }
-        new StoreWaits(queues, remote, deadlines).addTo(response, known, request);
-        return remote.describe(request, response.build());
+        new StoreWaits(queues, router(), deadlines).addTo(response, known, request);
+        return routed().describe(known.topic(), request, response.build(), errors::detail);
     }
 
     private static Numbers numbers(String queue, int from, int most) {
@@ -256,12 +267,12 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     @Override
     public void browseQueue(BrowseQueueRequest request, StreamObserver<BrowseQueueResponse> responses) {
-        Unary.answer(responses, errors, () -> new MessagePages(queues, remote, deadlines).browse(request));
+        Unary.answer(responses, errors, () -> new MessagePages(queues, routed(), deadlines).browse(request));
     }
 
     @Override
     public void listConsumers(ListConsumersRequest request, StreamObserver<ListConsumersResponse> responses) {
-        Unary.answer(responses, errors, () -> new ConsumerListing(queues, remote, deadlines).list(request));
+        Unary.answer(responses, errors, () -> new ConsumerListing(queues, router(), deadlines).list(request));
     }
 
     @Override
@@ -274,7 +285,11 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                 throw Faults.invalid(
                         known.queue().resource(), "The action must be DEAD_REDRIVE, DEAD_DISCARD or DEAD_RETURN.");
             }
-            return remote.resolve(known.topic(), request, resolver);
+            return routed().resolve(
+                            known.topic(),
+                            request,
+                            PartitionRanges.byPartition(known.topic(), request.getRangesList()),
+                            resolver);
         });
     }
 
@@ -289,7 +304,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
                         "limit and from_offset must not be negative, and offsets can be specified only together"
                                 + " with a partition.");
             }
-            return remote.redrive(request, this::redrive);
+            return routed().redrive(request, this::redrive);
         });
     }
 
@@ -317,7 +332,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     @Override
     public void rewindQueue(RewindQueueRequest request, StreamObserver<RewindQueueResponse> responses) {
-        Unary.answer(responses, errors, () -> remote.rewind(request, this::rewind));
+        Unary.answer(responses, errors, () -> routed().rewind(request, this::rewind));
     }
 
     private RewindQueueResponse rewind(RewindQueueRequest request) {
@@ -361,9 +376,11 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         Unary.answer(
                 responses,
                 errors,
-                () -> PurgeQueueResponse.newBuilder()
-                        .setMessages(remote.purge(request, this::purge))
-                        .build());
+                () -> routed().purge(
+                                request,
+                                part -> PurgeQueueResponse.newBuilder()
+                                        .setMessages(purge(part))
+                                        .build()));
     }
 
     private long purge(PurgeQueueRequest request) {
@@ -438,21 +455,10 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     @Override
     public void postponeMessage(PostponeMessageRequest request, StreamObserver<PostponeMessageResponse> responses) {
-        Unary.answer(responses, errors, () -> {
-            if (remote.forwardMessage(
-                            request.getQueue(),
-                            request.getPartition(),
-                            request.getOffset(),
-                            QueueServiceGrpc.getPostponeMessageMethod(),
-                            request)
-                    .isEmpty()) {
-                postpone(request);
-            }
-            return PostponeMessageResponse.getDefaultInstance();
-        });
+        Unary.answer(responses, errors, () -> routed().postpone(request, this::postpone));
     }
 
-    private void postpone(PostponeMessageRequest request) {
+    private PostponeMessageResponse postpone(PostponeMessageRequest request) {
         DelayedMessages delayed = new DelayedMessages(admin(), queues.loader());
         String queue = request.getQueue();
         boolean isMoved = request.getToCase() == PostponeMessageRequest.ToCase.DELAY_MILLIS;
@@ -473,6 +479,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         } else {
             delayed.cancel(Callers.current(), queue, request.getPartition(), request.getOffset(), deadlines.ofCall());
         }
+        return PostponeMessageResponse.getDefaultInstance();
     }
 
     @Override

@@ -1,8 +1,9 @@
-package io.millrace.amqp.queue;
+package io.millrace.broker.forward.queue;
 
 import com.google.common.collect.Maps;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.MethodDescriptor;
 import io.millrace.broker.access.Access;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Credential;
@@ -14,6 +15,7 @@ import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
@@ -27,10 +29,10 @@ import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
 import io.millrace.v1.DescribeQueueRequest;
 import io.millrace.v1.ExplainQueueRequest;
-import io.millrace.v1.ExplainQueueResponse;
 import io.millrace.v1.ProducePart;
 import io.millrace.v1.ProduceResult;
 import io.millrace.v1.PurgeQueueRequest;
+import io.millrace.v1.PurgeQueueResponse;
 import io.millrace.v1.QueuePartition;
 import io.millrace.v1.QueuePartitionReason;
 import io.millrace.v1.QueueServiceGrpc;
@@ -47,7 +49,7 @@ import java.util.function.Supplier;
  * Translates operations on queues that other brokers lead into calls of their client API. These queues have topics with
  * one partition. Thread safe.
  */
-public final class RemoteQueues {
+final class RemoteQueues {
     private final Forwarding forwarding;
     private final Partitions partitions;
 
@@ -87,12 +89,6 @@ public final class RemoteQueues {
         return relay;
     }
 
-    /** Returns the other broker that leads the queues of a topic, or {@link Forwarding#HERE}. */
-    int leader(Topic topic) {
-        Topic now = partitions.image().topic(topic.id());
-        return now == null ? Forwarding.HERE : forwarding.leader(Partitions.shardOf(now, 0));
-    }
-
     /** Appends a batch at another broker. The future fails with a {@link FaultException}. */
     CompletableFuture<Void> append(int broker, Topic topic, ByteBuffer batch, long deadlineNanos) {
         ProducePart part = ProducePart.newBuilder()
@@ -120,32 +116,28 @@ public final class RemoteQueues {
         return within(queue.namespace(), () -> forwarding.joinQueue(broker, queue.name(), id, options, listener));
     }
 
-    /** Returns the counts of a queue. Blocks for up to the deadline. */
-    QueueStats status(int broker, QualifiedName queue, long deadlineNanos) {
-        return within(queue.namespace(), () -> {
-            ExplainQueueResponse response = forwarding.callBroker(
-                    broker,
-                    QueueServiceGrpc.getExplainQueueMethod(),
-                    ExplainQueueRequest.newBuilder()
+    /** Returns the counts of a queue. */
+    CompletableFuture<QueueStats> status(Destination leader, QualifiedName queue) {
+        ExplainQueueRequest explain = ExplainQueueRequest.newBuilder()
+                .setQueue(queue.name())
+                .setWithCounts(true)
+                .build();
+        return send(leader, queue, QueueServiceGrpc.getExplainQueueMethod(), explain)
+                .thenCompose(explained -> {
+                    if (explained.hasCounts()) {
+                        return CompletableFuture.completedFuture(QueueStats.of(explained.getCounts()));
+                    }
+                    DescribeQueueRequest describe = DescribeQueueRequest.newBuilder()
                             .setQueue(queue.name())
-                            .setWithCounts(true)
-                            .build(),
-                    deadlineNanos);
-            return response.hasCounts()
-                    ? QueueStats.of(response.getCounts())
-                    : estimate(broker, queue.name(), response.getPartitions(0), deadlineNanos);
-        });
+                            .build();
+                    return send(leader, queue, QueueServiceGrpc.getDescribeQueueMethod(), describe)
+                            .thenApply(described ->
+                                    estimate(queue.name(), explained.getPartitions(0), described.getPartitions(0)));
+                });
     }
 
     /** Derives the counts at a leader of an earlier release, which reports none. */
-    private QueueStats estimate(int broker, String queue, QueuePartitionReason reason, long deadlineNanos) {
-        QueuePartition partition = forwarding
-                .callBroker(
-                        broker,
-                        QueueServiceGrpc.getDescribeQueueMethod(),
-                        DescribeQueueRequest.newBuilder().setQueue(queue).build(),
-                        deadlineNanos)
-                .getPartitions(0);
+    private static QueueStats estimate(String queue, QueuePartitionReason reason, QueuePartition partition) {
         if (partition.hasError()) {
             throw FaultCodec.decode(partition.getError()).asException();
         }
@@ -163,15 +155,17 @@ public final class RemoteQueues {
                 0);
     }
 
-    /** Drops the messages that wait, and returns their number. Blocks for up to the deadline. */
-    long purge(int broker, QualifiedName queue, long deadlineNanos) {
+    /** Drops the messages that wait, and returns their number. */
+    CompletableFuture<Long> purge(Destination leader, QualifiedName queue) {
         PurgeQueueRequest request =
                 PurgeQueueRequest.newBuilder().setQueue(queue.name()).build();
-        return within(
-                queue.namespace(),
-                () -> forwarding
-                        .callBroker(broker, QueueServiceGrpc.getPurgeQueueMethod(), request, deadlineNanos)
-                        .getMessages());
+        return send(leader, queue, QueueServiceGrpc.getPurgeQueueMethod(), request)
+                .thenApply(PurgeQueueResponse::getMessages);
+    }
+
+    private <Q, A> CompletableFuture<A> send(
+            Destination leader, QualifiedName queue, MethodDescriptor<Q, A> method, Q request) {
+        return within(queue.namespace(), () -> forwarding.send(leader, method, request));
     }
 
     /** Ends all calls to other brokers. */

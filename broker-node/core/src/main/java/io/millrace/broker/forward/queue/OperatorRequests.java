@@ -1,0 +1,209 @@
+package io.millrace.broker.forward.queue;
+
+import com.google.common.collect.Lists;
+import com.google.common.collect.Maps;
+import io.grpc.MethodDescriptor;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Destination;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.queue.admin.DeadMessageResolver;
+import io.millrace.error.Effect;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
+import io.millrace.management.wire.DeadMessageTally;
+import io.millrace.v1.DescribeQueueRequest;
+import io.millrace.v1.DescribeQueueResponse;
+import io.millrace.v1.ErrorDetail;
+import io.millrace.v1.PartitionRange;
+import io.millrace.v1.PostponeMessageRequest;
+import io.millrace.v1.PostponeMessageResponse;
+import io.millrace.v1.PurgeQueueRequest;
+import io.millrace.v1.PurgeQueueResponse;
+import io.millrace.v1.QueuePartition;
+import io.millrace.v1.QueueServiceGrpc;
+import io.millrace.v1.RedriveQueueRequest;
+import io.millrace.v1.RedriveQueueResponse;
+import io.millrace.v1.ResolveDeadMessagesRequest;
+import io.millrace.v1.ResolveDeadMessagesResponse;
+import io.millrace.v1.RewindQueueRequest;
+import io.millrace.v1.RewindQueueResponse;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the parts of an operator's request at the brokers that the {@link QueueRouter} chooses. Each part is sent once, for
+ * the client that this thread serves, and its broker checks that client's rights. The argument {@code here} answers on this
+ * broker, which also rejects unknown queues and partitions. The methods block.
+ *
+ * @param deadlines returns the deadline of a part that starts now
+ */
+public record OperatorRequests(QueueRouter router, Caller caller, LongSupplier deadlines) {
+    /** Answers a request at the leader of a partition, even if this broker has a replica. */
+    public <Q, A> A atLeader(
+            Topic topic, int partition, MethodDescriptor<Q, A> method, Q request, Function<Q, A> here) {
+        return router.call(router.leader(topic, partition), method, request, deadlines.getAsLong(), here);
+    }
+
+    /** Answers a request at a broker that has a replica of a partition. */
+    public <Q, A> A atReplica(
+            String queue, int partition, MethodDescriptor<Q, A> method, Q request, Function<Q, A> here) {
+        int broker = choose(queue, partition, topic -> router.replica(topic, partition));
+        return router.call(broker, method, request, deadlines.getAsLong(), here);
+    }
+
+    public PostponeMessageResponse postpone(
+            PostponeMessageRequest request, Function<PostponeMessageRequest, PostponeMessageResponse> here) {
+        int partition = request.getPartition();
+        int broker = choose(
+                request.getQueue(), partition, topic -> router.replicaWith(topic, partition, request.getOffset()));
+        return router.call(broker, QueueServiceGrpc.getPostponeMessageMethod(), request, deadlines.getAsLong(), here);
+    }
+
+    private int choose(String queue, int partition, ToIntFunction<Topic> choice) {
+        Topic topic = topic(queue);
+        return topic == null || partition < 0 || partition >= topic.partitions().size()
+                ? Forwarding.HERE
+                : choice.applyAsInt(topic);
+    }
+
+    private @Nullable Topic topic(String queue) {
+        return router.partitions().image().queueTopic(caller.qualify(queue));
+    }
+
+    /** Returns the partitions for which a request is made one by one, or none if this broker answers all of it. */
+    private List<Integer> split(String queue, boolean namesPartition, int partition) {
+        if (namesPartition) {
+            return List.of(partition);
+        }
+        Topic topic = topic(queue);
+        if (topic == null) {
+            return List.of();
+        }
+        List<Integer> all = router.partitions().numbers(topic, List.of());
+        return all.stream().allMatch(number -> router.replica(topic, number) == Forwarding.HERE) ? List.of() : all;
+    }
+
+    /** Replaces the partitions that this broker could not describe. Those of a leader that fails get its error. */
+    public DescribeQueueResponse describe(
+            Topic topic, DescribeQueueRequest request, DescribeQueueResponse own, Function<Fault, ErrorDetail> errors) {
+        List<Integer> numbers = Lists.transform(own.getPartitionsList(), QueuePartition::getPartition);
+        Map<Integer, ItemResult<DescribeQueueResponse>> answers = router.byBroker(
+                numbers,
+                number -> router.replica(topic, number),
+                deadlines.getAsLong(),
+                (to, some) -> describeAt(to, request, own)
+                        .thenApply(answer -> Maps.toMap(some, any -> ItemResult.of(answer))));
+        DescribeQueueResponse.Builder response = own.toBuilder();
+        for (int i = 0; i < numbers.size(); i++) {
+            ItemResult<DescribeQueueResponse> answer = Objects.requireNonNull(answers.get(numbers.get(i)));
+            if (answer.fault() != null) {
+                response.getPartitionsBuilder(i).setError(errors.apply(answer.fault()));
+            } else if (i < answer.get().getPartitionsCount()) {
+                response.setPartitions(i, answer.get().getPartitions(i));
+                if (response.getParkedCount() == 0) {
+                    response.addAllParked(answer.get().getParkedList());
+                }
+            }
+        }
+        return response.build();
+    }
+
+    private CompletableFuture<DescribeQueueResponse> describeAt(
+            Destination to, DescribeQueueRequest request, DescribeQueueResponse own) {
+        return to.isLocal()
+                ? CompletableFuture.completedFuture(own)
+                : router.query(to, QueueServiceGrpc.getDescribeQueueMethod(), request);
+    }
+
+    public RedriveQueueResponse redrive(
+            RedriveQueueRequest request, Function<RedriveQueueRequest, RedriveQueueResponse> here) {
+        List<Integer> numbers = split(request.getQueue(), request.hasPartition(), request.getPartition());
+        long limit = request.getLimit() == 0 ? Long.MAX_VALUE : request.getLimit();
+        long messages = 0;
+        for (int i = 0; i < numbers.size() && messages < limit; i++) {
+            RedriveQueueRequest part = request.toBuilder()
+                    .setPartition(numbers.get(i))
+                    .setLimit(limit - messages)
+                    .build();
+            RedriveQueueResponse done = atReplica(
+                    part.getQueue(), part.getPartition(), QueueServiceGrpc.getRedriveQueueMethod(), part, here);
+            if (request.hasPartition()) {
+                return done;
+            }
+            messages += done.getMessages();
+        }
+        return numbers.isEmpty()
+                ? here.apply(request)
+                : RedriveQueueResponse.newBuilder().setMessages(messages).build();
+    }
+
+    public RewindQueueResponse rewind(
+            RewindQueueRequest request, Function<RewindQueueRequest, RewindQueueResponse> here) {
+        return split(request.getQueue(), request.hasPartition(), request.getPartition()).stream()
+                .map(number -> request.toBuilder().setPartition(number).build())
+                .map(part -> atReplica(
+                        part.getQueue(), part.getPartition(), QueueServiceGrpc.getRewindQueueMethod(), part, here))
+                .reduce((all, more) -> all.toBuilder().mergeFrom(more).build())
+                .orElseGet(() -> here.apply(request));
+    }
+
+    public PurgeQueueResponse purge(PurgeQueueRequest request, Function<PurgeQueueRequest, PurgeQueueResponse> here) {
+        return split(request.getQueue(), request.hasPartition(), request.getPartition()).stream()
+                .map(number -> request.toBuilder().setPartition(number).build())
+                .map(part -> atReplica(
+                        part.getQueue(), part.getPartition(), QueueServiceGrpc.getPurgeQueueMethod(), part, here))
+                .reduce((all, more) -> all.toBuilder()
+                        .setMessages(all.getMessages() + more.getMessages())
+                        .build())
+                .orElseGet(() -> here.apply(request));
+    }
+
+    /** Resolves one partition after the other, and leaves the rest to the next call when the time is up. */
+    public ResolveDeadMessagesResponse resolve(
+            Topic topic,
+            ResolveDeadMessagesRequest request,
+            SortedMap<Integer, List<PartitionRange>> byPartition,
+            DeadMessageResolver here) {
+        LongSupplier nanos = router.router().clock();
+        long endNanos = Math.min(deadlines.getAsLong(), nanos.getAsLong() + DeadMessageResolver.WORK.toNanos());
+        DeadMessageTally tally = new DeadMessageTally();
+        boolean isFirst = true;
+        boolean isStopped = false;
+        for (var ranges : byPartition.entrySet()) {
+            if (isStopped) {
+                tally.leave(ranges.getValue());
+                continue;
+            }
+            try {
+                tally.add(atLeader(
+                        topic,
+                        ranges.getKey(),
+                        QueueServiceGrpc.getResolveDeadMessagesMethod(),
+                        request.toBuilder()
+                                .clearRanges()
+                                .addAllRanges(ranges.getValue())
+                                .build(),
+                        part -> here.resolve(caller, part, ranges.getKey(), deadlines.getAsLong())));
+                isStopped = nanos.getAsLong() - endNanos >= 0;
+            } catch (FaultException e) {
+                if (isFirst || e.fault().effect() != Effect.NOT_WRITTEN) {
+                    throw e;
+                }
+                // The next call reports the fault. In this one it would deny the changes to earlier partitions.
+                tally.leave(ranges.getValue());
+                isStopped = true;
+            }
+            isFirst = false;
+        }
+        return tally.response();
+    }
+}

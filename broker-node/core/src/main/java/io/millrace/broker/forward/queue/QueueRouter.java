@@ -1,0 +1,100 @@
+package io.millrace.broker.forward.queue;
+
+import io.grpc.MethodDescriptor;
+import io.millrace.broker.cluster.LeaderTable;
+import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
+import io.millrace.broker.metadata.routing.Destination;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.queue.admin.QueueCore;
+import io.millrace.replication.PartitionStatus;
+import io.millrace.replication.shard.Shard;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the broker for an operation on a partition of a queue, and calls it. This broker is {@link Forwarding#HERE}. It is
+ * also the choice while no leader is known, and then reports that fault itself. Thread safe.
+ *
+ * @param forwarding the way to the other brokers, or null if this broker answers every request
+ */
+public record QueueRouter(
+        Partitions partitions, Router router, @Nullable Forwarding forwarding) {
+    public static QueueRouter of(QueueCore queues, @Nullable Forwarding forwarding) {
+        return new QueueRouter(
+                queues.admin().partitions(), queues.admin().commands().router(), forwarding);
+    }
+
+    /** Returns the current shard of a partition, or its last one if the topic was deleted. */
+    public int shard(Topic topic, int partition) {
+        return Partitions.shardOf(Partitions.asOf(partitions.image(), topic), partition);
+    }
+
+    public boolean hasLeader(Topic topic, int partition) {
+        return partitions.leader(shard(topic, partition)).broker() != LeaderTable.UNKNOWN;
+    }
+
+    /** Returns the broker for an operation that needs the leases or the consumers. */
+    public int leader(Topic topic, int partition) {
+        Topic now = partitions.image().topic(topic.id());
+        return forwarding == null || now == null
+                ? Forwarding.HERE
+                : forwarding.leader(Partitions.shardOf(now, partition));
+    }
+
+    /** Returns the broker for an operation that reads only rows: this one if it has a replica, and otherwise the leader. */
+    public int replica(Topic topic, int partition) {
+        Shard own = partitions.replica(shard(topic, partition));
+        return own != null && own.table().get(Partitions.idOf(topic, partition)) != null
+                ? Forwarding.HERE
+                : leader(topic, partition);
+    }
+
+    /** As {@link #replica}, but returns the leader if this broker's replica does not have a message yet. */
+    int replicaWith(Topic topic, int partition, long offset) {
+        Shard own = partitions.replica(shard(topic, partition));
+        PartitionStatus status = own == null ? null : own.partition(Partitions.idOf(topic, partition));
+        return status != null && offset < status.logEnd() ? Forwarding.HERE : leader(topic, partition);
+    }
+
+    /** Answers a request at a chosen broker, once, for the client that this thread serves. Blocks. */
+    <Q, A> A call(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos, Function<Q, A> here) {
+        return broker == Forwarding.HERE
+                ? here.apply(request)
+                : others().callBroker(broker, method, request, deadlineNanos);
+    }
+
+    /** Groups distinct partitions by their chosen brokers, and calls these at the same time, once. Blocks. */
+    public <T> Map<Integer, ItemResult<T>> byBroker(
+            Collection<Integer> numbers,
+            IntUnaryOperator choice,
+            long deadlineNanos,
+            Router.ItemCall<Integer, T> call) {
+        return router.await(
+                deadlineNanos,
+                scope -> router.byLeader(
+                        scope, numbers, number -> target(choice.applyAsInt(number)), CallPolicy.ONCE, call));
+    }
+
+    private CallTarget target(int broker) {
+        return new CallTarget.Broker(broker == Forwarding.HERE ? router.self() : broker);
+    }
+
+    /** As {@link Forwarding#query}. */
+    public <Q, A> CompletableFuture<A> query(Destination other, MethodDescriptor<Q, A> method, Q request) {
+        return others().query(other, method, request);
+    }
+
+    private Forwarding others() {
+        return Objects.requireNonNull(forwarding, "This broker does not forward the request");
+    }
+}

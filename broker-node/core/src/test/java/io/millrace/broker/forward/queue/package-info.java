@@ -1,0 +1,4 @@
+@NullMarked
+package io.millrace.broker.forward.queue;
+
+import org.jspecify.annotations.NullMarked;
