@@ -36,6 +36,7 @@ import io.millrace.management.UnroutableCount;
 import io.millrace.record.LogRecord;
 import io.millrace.v1.MessageDeath;
 import io.netty.channel.EventLoopGroup;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -280,8 +281,8 @@ public final class AmqpMessaging implements Messaging {
     }
 
     @Override
-    public Map<String, QueueStatistics> statistics(Caller caller, List<String> queues) {
-        return meter.statistics(caller, queues);
+    public Map<String, QueueStatistics> statistics(Caller caller, List<String> queues, Duration timeout) {
+        return meter.statistics(caller, queues, timeout);
     }
 
     @Override
@@ -359,8 +360,8 @@ public final class AmqpMessaging implements Messaging {
     }
 
     @Override
-    public UnroutableCount.Listing unroutable(Caller caller) {
-        return services.unroutable().list(caller);
+    public UnroutableCount.Listing unroutable(Caller caller, Duration timeout) {
+        return services.unroutable().list(caller, timeout);
     }
 
     @Override

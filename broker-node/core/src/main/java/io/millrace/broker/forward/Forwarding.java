@@ -83,6 +83,7 @@ public final class Forwarding implements AutoCloseable {
     private final Router router;
     private final Executor executor;
     private final ChannelPool channels;
+    private final SilentBrokers silentBrokers;
     private final int maxStreams;
 
     /** The context of all calls: they do not end with the call that the current thread serves. */
@@ -104,6 +105,7 @@ public final class Forwarding implements AutoCloseable {
                 router,
                 partitions,
                 channels(partitions, tls),
+                silentBrokers,
                 Math.max(1, limits.maxCallsPerConnection() / 2),
                 Context.ROOT,
                 executor);
@@ -114,6 +116,7 @@ public final class Forwarding implements AutoCloseable {
             Router router,
             Partitions partitions,
             ChannelPool channels,
+            SilentBrokers silentBrokers,
             int maxStreams,
             Context calls,
             Executor executor) {
@@ -121,6 +124,7 @@ public final class Forwarding implements AutoCloseable {
         this.router = router;
         this.partitions = partitions;
         this.channels = channels;
+        this.silentBrokers = silentBrokers;
         this.maxStreams = maxStreams;
         this.calls = calls;
         this.outcomes = new Outcomes(self);
@@ -155,7 +159,8 @@ public final class Forwarding implements AutoCloseable {
 
     /** Returns a view with the same connections and its own {@link #traffic}. Closing it cancels only its own calls. */
     public Forwarding view() {
-        return new Forwarding(router, partitions, channels, maxStreams, Context.ROOT.withCancellation(), executor);
+        return new Forwarding(
+                router, partitions, channels, silentBrokers, maxStreams, Context.ROOT.withCancellation(), executor);
     }
 
     /** Returns the other broker that leads a shard, or {@link #HERE}, which also applies if no leader is known. */
@@ -285,9 +290,15 @@ public final class Forwarding implements AutoCloseable {
         return send(to, method, request, true);
     }
 
-    /** As {@link #send}, for a request that changes nothing, so that its outcome is never unknown. */
+    /**
+     * As {@link #send}, for one broker's part of a list or a description. Its outcome is never unknown, and it fails at once
+     * if the broker is known to be silent.
+     */
     public <Q, A> CompletableFuture<A> query(Destination to, MethodDescriptor<Q, A> method, Q request) {
-        return send(to, method, request, false);
+        return silentBrokers.isSilent(to.broker())
+                ? CompletableFuture.failedFuture(outcomes.lost(to.broker(), "it sends no heartbeats", false)
+                        .asException())
+                : send(to, method, request, false);
     }
 
     <Q, A> CompletableFuture<A> send(Destination to, MethodDescriptor<Q, A> method, Q request, boolean isWrite) {

@@ -21,6 +21,7 @@ import io.millrace.management.ConnectionListing;
 import io.millrace.management.wire.ConnectionWire;
 import io.millrace.v1.ConnectionInfo;
 import io.millrace.v1.ListRefusalsResponse;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -53,8 +54,14 @@ public final class Clients {
 
     /** Returns the connections that the caller may see, in all namespaces, by broker and id. */
     public ConnectionListing list(Caller caller) {
+        return list(caller, BrokerSurvey.NO_TIMEOUT);
+    }
+
+    /** As {@link #list(Caller)}. A broker that does not respond within the timeout is reported as missing. */
+    public ConnectionListing list(Caller caller, Duration timeout) {
         boolean seesAll = caller.may(Operation.MONITOR, Resource.CLUSTER);
-        BrokerSurvey.Answers<ClientConnection> all = brokers.run(broker -> connectionsOf(broker, new ArrayList<>()));
+        BrokerSurvey.Answers<ClientConnection> all =
+                brokers.within(timeout).run(broker -> connectionsOf(broker, new ArrayList<>()));
         return new ConnectionListing(
                 all.values().stream()
                         .filter(connection -> seesAll || isOwn(caller, connection))
@@ -114,12 +121,12 @@ public final class Clients {
     }
 
     /** Returns the recent refusals that the caller may see. */
-    public ClientRefusal.Listing refusals(Caller caller) {
+    public ClientRefusal.Listing refusals(Caller caller, Duration timeout) {
         RefusalsRequest request = caller.may(Operation.MONITOR, Resource.CLUSTER)
                 ? RefusalsRequest.getDefaultInstance()
                 : RefusalsRequest.newBuilder().setUser(caller.user()).build();
-        BrokerSurvey.Answers<ClientRefusal> all =
-                brokers.run(broker -> broker.call(PeerServiceGrpc.getRefusalsMethod(), request)
+        BrokerSurvey.Answers<ClientRefusal> all = brokers.within(timeout)
+                .run(broker -> broker.call(PeerServiceGrpc.getRefusalsMethod(), request)
                         .thenApply(response -> ConnectionWire.decode(response).refusals()));
         return new ClientRefusal.Listing(
                 all.values().stream()

@@ -11,6 +11,7 @@ import io.millrace.management.RouteReport;
 import io.millrace.management.UnroutableCount;
 import io.millrace.record.LogRecord;
 import io.millrace.v1.MessageDeath;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -42,7 +43,12 @@ public interface Messaging extends Declarations {
     QueueDefinition queue(Caller caller, String name);
 
     /** Returns the statistics of queues, by name. Omits those that do not exist or whose leader does not respond. */
-    Map<String, QueueStatistics> statistics(Caller caller, List<String> queues);
+    Map<String, QueueStatistics> statistics(Caller caller, List<String> queues, Duration timeout);
+
+    /** Returns the statistics for a client without a deadline. */
+    default Map<String, QueueStatistics> statistics(Caller caller, List<String> queues) {
+        return statistics(caller, queues, BrokerSurvey.NO_TIMEOUT);
+    }
 
     /** Returns the number of messages that were ready. */
     long deleteQueue(Caller caller, String name, boolean ifUnused, boolean ifEmpty);
@@ -62,7 +68,7 @@ public interface Messaging extends Declarations {
     /** Returns how a message would be routed, and stores nothing. */
     RouteReport testRoute(Caller caller, ExchangeMessage message);
 
-    UnroutableCount.Listing unroutable(Caller caller);
+    UnroutableCount.Listing unroutable(Caller caller, Duration timeout);
 
     /** Returns declarations that are checked, each as if the earlier ones had been made, but not stored. */
     Declarations preview();

@@ -49,9 +49,6 @@ public final class QueueMeter {
 
     private static final int QUEUES_PER_CALL = 500;
 
-    /** A stalled queue is left out this long before the deadline, so that the others are still reported. */
-    private static final long MARGIN_NANOS = Duration.ofSeconds(1).toNanos();
-
     /** How long a count is retried. The partition of a new queue is created just after its declaration. */
     private static final long RETRY_NANOS = Duration.ofSeconds(3).toNanos();
 
@@ -68,10 +65,11 @@ public final class QueueMeter {
     }
 
     /** As {@link Messaging#statistics}. */
-    public Map<String, QueueStatistics> statistics(Caller caller, List<String> names) {
+    public Map<String, QueueStatistics> statistics(Caller caller, List<String> names, Duration timeout) {
+        BrokerSurvey survey = brokers.within(timeout);
         // A leader of an older release never answers, and the counts of the others must not wait for it.
-        long deadline =
-                brokers.router().clock().getAsLong() + (partitions.image().formats() < Formats.THIRD ? 0 : RETRY_NANOS);
+        long deadline = brokers.router().clock().getAsLong()
+                + (partitions.image().formats() < Formats.THIRD ? 0 : Math.min(RETRY_NANOS, timeout.toNanos()));
         Retry retry = brokers.router().retry(ShardEntry.METADATA_SHARD);
         Map<String, QueueStatistics> all = new HashMap<>();
         while (true) {
@@ -80,7 +78,7 @@ public final class QueueMeter {
                     .filter(queue -> caller.may(
                             Operation.DESCRIBE, Resource.queue(queue.queue().name())))
                     .toList();
-            Map<String, QueueStatistics> found = collect(caller.namespace(), missing);
+            Map<String, QueueStatistics> found = collect(survey, caller.namespace(), missing);
             all.putAll(found);
             long remaining = deadline - brokers.router().clock().getAsLong();
             if (found.size() == missing.size() || remaining <= 0) {
@@ -90,9 +88,9 @@ public final class QueueMeter {
         }
     }
 
-    private Map<String, QueueStatistics> collect(Namespace namespace, List<Named> queues) {
+    private Map<String, QueueStatistics> collect(BrokerSurvey survey, Namespace namespace, List<Named> queues) {
         Map<String, List<MeasuredQueue>> parts =
-                brokers.runInAnyFormats(broker -> measureAt(broker, namespace, queues)).values().stream()
+                survey.runInAnyFormats(broker -> measureAt(survey, broker, namespace, queues)).values().stream()
                         .collect(Collectors.groupingBy(MeasuredQueue::getQueue));
         Map<String, QueueStatistics> complete = new HashMap<>();
         for (Named queue : queues) {
@@ -134,7 +132,8 @@ public final class QueueMeter {
         return partitions.leader(Partitions.shardOf(topic, number)).broker();
     }
 
-    private CompletableFuture<List<MeasuredQueue>> measureAt(Destination to, Namespace namespace, List<Named> queues) {
+    private CompletableFuture<List<MeasuredQueue>> measureAt(
+            BrokerSurvey survey, Destination to, Namespace namespace, List<Named> queues) {
         List<String> led = queues.stream()
                 .filter(queue ->
                         numbers(queue.topic()).anyMatch(number -> leader(queue.topic(), number) == to.broker()))
@@ -148,7 +147,7 @@ public final class QueueMeter {
                             .build();
                     return brokers.router()
                             .send(
-                                    to.scope().withDeadline(brokers.deadlineNanos()),
+                                    to.scope().withDeadline(survey.deadlineNanos()),
                                     to.broker(),
                                     PeerServiceGrpc.getMeasureQueuesMethod(),
                                     request)
@@ -163,8 +162,11 @@ public final class QueueMeter {
         Map<String, Named> byName =
                 Maps.uniqueIndex(queues, queue -> queue.queue().name());
         MeasureQueuesResponse.Builder response = MeasureQueuesResponse.newBuilder();
+        // A stalled queue is left out before the deadline, so that the others are still reported.
+        Duration timeout = BrokerSurvey.withoutMargin(
+                deadlineNanos - brokers.router().clock().getAsLong());
         ItemResult.each(
-                        measure(queues, deadlineNanos - MARGIN_NANOS),
+                        measure(queues, brokers.router().deadline(timeout)),
                         counted -> withRows(Objects.requireNonNull(byName.get(counted.getQueue())), counted))
                 .stream()
                 .filter(result -> result.fault() == null)

@@ -11,6 +11,7 @@ import io.millrace.internal.v1.UnroutableRequest;
 import io.millrace.management.UnroutableCount;
 import io.millrace.management.wire.RouteWire;
 import io.millrace.v1.ListUnroutableResponse;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
@@ -73,12 +74,12 @@ public final class UnroutableMeter {
     }
 
     /** Returns the counts of the exchanges that the caller may describe, sorted by name. Blocks. */
-    public UnroutableCount.Listing list(Caller caller) {
+    public UnroutableCount.Listing list(Caller caller, Duration timeout) {
         UnroutableRequest request = UnroutableRequest.newBuilder()
                 .setNamespace(caller.namespace().name())
                 .build();
-        BrokerSurvey.Answers<UnroutableCount> all =
-                brokers.run(broker -> broker.call(PeerServiceGrpc.getUnroutableMethod(), request)
+        BrokerSurvey.Answers<UnroutableCount> all = brokers.within(timeout)
+                .run(broker -> broker.call(PeerServiceGrpc.getUnroutableMethod(), request)
                         .thenApply(response -> RouteWire.decode(response).exchanges()));
         Map<String, UnroutableCount> sums = new TreeMap<>();
         all.values().forEach(count -> sums.merge(count.exchange(), count, UnroutableCount::plus));

@@ -8,6 +8,7 @@ import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.cluster.Address;
+import io.millrace.broker.cluster.SilentBrokers;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
@@ -52,6 +53,7 @@ final class AppendRelayTest {
                     broker -> broker == 2 ? new Address("127.0.0.1", port) : null,
                     BrokerTls.NONE.peers(),
                     channel -> channel.directExecutor().disableRetry()),
+            new SilentBrokers(Runnable::run),
             128,
             Context.ROOT,
             Runnable::run);

@@ -113,7 +113,7 @@ public final class ForwardingRig implements AutoCloseable {
                 BrokerTls.NONE.peers(),
                 channel -> channel.directExecutor().disableRetry());
         silent.listen(channels::disconnect);
-        forwarding = new Forwarding(router, partitions, channels, 128, Context.ROOT, pool);
+        forwarding = new Forwarding(router, partitions, channels, silent, 128, Context.ROOT, pool);
     }
 
     private static ClusterImage image(List<Address> addresses) {

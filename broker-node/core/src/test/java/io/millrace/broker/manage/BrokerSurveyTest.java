@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.quota.QuotaSet;
 import io.millrace.broker.metadata.routing.Router;
+import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +39,20 @@ class BrokerSurveyTest {
         assertThat(surveyOfBrokerTwo(Formats.SECOND).runInAnyFormats(OWN_ID).values())
                 .containsExactly(1, 2, 3);
         assertThat(surveyOfBrokerTwo(Formats.THIRD).run(OWN_ID).values()).containsExactly(1, 2, 3);
+    }
+
+    @Test
+    void theCallsEndBeforeTheDeadlineOfTheClient() {
+        assertThat(callTimeout(Duration.ofSeconds(2))).hasMillis(1_500);
+        assertThat(callTimeout(Duration.ofSeconds(5))).hasSeconds(4);
+        assertThat(callTimeout(Duration.ofSeconds(30))).hasSeconds(5);
+    }
+
+    private static Duration callTimeout(Duration ofClient) {
+        BrokerSurvey survey = surveyOfBrokerTwo(Formats.THIRD).within(BrokerSurvey.withoutMargin(ofClient.toNanos()));
+        return survey.run(to -> CompletableFuture.completedFuture(List.of(Duration.ofNanos(to.deadlineNanos()))))
+                .values()
+                .get(0);
     }
 
     private static BrokerSurvey surveyOfBrokerTwo(int formats) {

@@ -56,8 +56,10 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.ClientConnection;
 import io.millrace.v1.FetchServiceGrpc;
+import io.millrace.v1.GroupServiceGrpc;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.QueueServiceGrpc;
+import io.millrace.v1.TransactionServiceGrpc;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
@@ -271,9 +273,18 @@ public final class GrpcServer {
                 FetchServiceGrpc.getFetchMethod().getFullMethodName(),
                 QueueServiceGrpc.getWorkMethod().getFullMethodName());
 
+        /** Calls that query all leaders. The part that another broker requests must not wait behind them. */
+        private static final Set<String> LISTS = Set.of(
+                GroupServiceGrpc.getListGroupsMethod().getFullMethodName(),
+                TransactionServiceGrpc.getListTransactionsMethod().getFullMethodName(),
+                QueueServiceGrpc.getListConsumersMethod().getFullMethodName());
+
         @Override
         public <Q, A> Executor getExecutor(ServerCall<Q, A> call, Metadata metadata) {
             String method = call.getMethodDescriptor().getFullMethodName();
+            if (LISTS.contains(method) && !metadata.containsKey(Forwarding.RELAYED)) {
+                return Transport.listExecutorOfCurrentCall(transport.executorOfCurrentCall());
+            }
             return DIRECT.contains(method) ? Runnable::run : transport.executorOfCurrentCall();
         }
     }

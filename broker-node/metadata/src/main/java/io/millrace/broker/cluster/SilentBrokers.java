@@ -34,6 +34,10 @@ public final class SilentBrokers {
         listeners.add(listener);
     }
 
+    public boolean isSilent(int broker) {
+        return silent.contains(broker);
+    }
+
     /** Records that a broker has become silent. */
     public void silent(int broker) {
         silent.add(broker);

@@ -26,6 +26,7 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.Unary;
+import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -363,7 +364,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
     @Override
     public void describeCluster(DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> responses) {
-        Unary.answer(responses, errors, () -> cluster.describe(request));
+        Executor thread = request.getWithHealth() ? Transport.listExecutorOfCurrentCall(Runnable::run) : Runnable::run;
+        Unary.answerOn(thread, responses, errors, () -> cluster.describe(request));
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.millrace.broker.rpc.call;
 
 import io.grpc.Context;
 import io.grpc.Deadline;
+import io.millrace.broker.manage.BrokerSurvey;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -20,6 +21,24 @@ public record Deadlines(Duration standard, LongSupplier nanos) {
     /** As {@link #ofCall}, but at most {@code most} from now. */
     public long ofCallAtMost(Duration most) {
         return Math.min(ofCall(), nanos.getAsLong() + most.toNanos());
+    }
+
+    /** As {@link #ofCall}, but early enough that a partial result still reaches the client. */
+    public long ofPartialResult() {
+        return ofCallAtMost(partialResultTimeout());
+    }
+
+    /** As {@link #ofPartialResult}, but at most {@code most} from now. */
+    public long ofPartialResultAtMost(Duration most) {
+        return Math.min(ofPartialResult(), ofCallAtMost(most));
+    }
+
+    /** Returns how long the call that runs on this thread may wait for the parts of its result. */
+    public static Duration partialResultTimeout() {
+        Deadline deadline = Context.current().getDeadline();
+        return deadline == null
+                ? BrokerSurvey.NO_TIMEOUT
+                : BrokerSurvey.withoutMargin(deadline.timeRemaining(TimeUnit.NANOSECONDS));
     }
 
     /** Returns the deadline of a request in a stream. {@code timeoutMillis}: 0 is the default. */

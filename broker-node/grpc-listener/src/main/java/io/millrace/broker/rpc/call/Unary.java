@@ -2,7 +2,10 @@ package io.millrace.broker.rpc.call;
 
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /** Answers calls with one request and one response. */
@@ -20,6 +23,17 @@ public final class Unary {
         }
         observer.onNext(response);
         observer.onCompleted();
+    }
+
+    /** Runs the call on an executor. Skips it if the client has cancelled it while it waited for a thread. */
+    public static <A> void answerOn(Executor executor, StreamObserver<A> observer, Errors errors, Supplier<A> call) {
+        Context context = Context.current();
+        executor.execute(context.wrap(() -> answer(observer, errors, () -> {
+            if (context.isCancelled()) {
+                throw Faults.failed(ErrorCode.CANCELLED, "", "The client has cancelled the call.");
+            }
+            return call.get();
+        })));
     }
 
     /** Answers when the call's future completes, and needs no thread until then. */

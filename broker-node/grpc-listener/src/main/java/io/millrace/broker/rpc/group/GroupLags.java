@@ -19,7 +19,7 @@ record GroupLags(GroupInspector inspector, Deadlines deadlines) {
     private static final Duration WORK = Duration.ofSeconds(3);
 
     void addTo(ListGroupsResponse.Builder response) {
-        long endNanos = deadlines.ofCallAtMost(WORK);
+        long endNanos = deadlines.ofPartialResultAtMost(WORK);
         for (int i = 0; i < response.getGroupsCount() && deadlines.nanos().getAsLong() - endNanos < 0; i++) {
             String name = response.getGroups(i).getName();
             ItemResult<GroupLag> lag = ItemResult.attempt(() -> lag(name, endNanos));

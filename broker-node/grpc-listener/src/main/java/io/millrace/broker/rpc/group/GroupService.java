@@ -167,7 +167,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
                         "groups",
                         GroupServiceGrpc.getListGroupsMethod(),
                         request.toBuilder().setCoordinatedHere(true).build(),
-                        deadlines.ofCall(),
+                        deadlines.ofPartialResult(),
                         this::listHere);
         return ListGroupsResponse.newBuilder()
                 .addAllGroups(parts.responses().stream()
@@ -213,7 +213,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
 
     private DescribeGroupResponse describe(DescribeGroupRequest request) {
         GroupInspector.Description group =
-                groups.look().describe(Callers.current(), request.getGroup(), deadlines.ofCall());
+                groups.look().describe(Callers.current(), request.getGroup(), deadlines.ofPartialResult());
         DescribeGroupResponse.Builder response =
                 DescribeGroupResponse.newBuilder().setGroup(summary(group.summary()));
         GroupView view = group.view();
@@ -300,7 +300,7 @@ public final class GroupService extends GroupServiceGrpc.GroupServiceImplBase {
 
     private ExplainGroupResponse explain(ExplainGroupRequest request) {
         GroupInspector.Description group =
-                groups.look().describe(Callers.current(), request.getGroup(), deadlines.ofCall());
+                groups.look().describe(Callers.current(), request.getGroup(), deadlines.ofPartialResult());
         Explainer explainer = groups.look().explainer(group);
         ExplainGroupResponse.Builder response = ExplainGroupResponse.newBuilder();
         some(group.partitions(), request.getMaxPartitions())

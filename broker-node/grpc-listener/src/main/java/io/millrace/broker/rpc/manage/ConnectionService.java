@@ -2,6 +2,7 @@ package io.millrace.broker.rpc.manage;
 
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.manage.Management;
+import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.management.ConnectionListing;
 import io.millrace.management.wire.ConnectionWire;
@@ -28,7 +29,7 @@ public final class ConnectionService extends ConnectionServiceGrpc.ConnectionSer
     @Override
     public void listConnections(ListConnectionsRequest request, StreamObserver<ListConnectionsResponse> responses) {
         calls.answer(responses, caller -> {
-            ConnectionListing listing = management.clients().list(caller);
+            ConnectionListing listing = management.clients().list(caller, Deadlines.partialResultTimeout());
             return ListConnectionsResponse.newBuilder()
                     .addAllConnections(listing.connections().stream()
                             .map(ConnectionWire::encode)
@@ -60,6 +61,8 @@ public final class ConnectionService extends ConnectionServiceGrpc.ConnectionSer
     @Override
     public void listRefusals(ListRefusalsRequest request, StreamObserver<ListRefusalsResponse> responses) {
         calls.answer(
-                responses, caller -> ConnectionWire.encode(management.clients().refusals(caller)));
+                responses,
+                caller ->
+                        ConnectionWire.encode(management.clients().refusals(caller, Deadlines.partialResultTimeout())));
     }
 }

@@ -6,6 +6,7 @@ import io.millrace.broker.manage.Definitions;
 import io.millrace.broker.manage.Management;
 import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.rpc.call.AnswerMemory;
+import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.management.DefinitionsScope;
 import io.millrace.management.MessageRequest;
@@ -154,7 +155,8 @@ public final class ExchangeService extends ExchangeServiceGrpc.ExchangeServiceIm
 
     @Override
     public void listUnroutable(ListUnroutableRequest request, StreamObserver<ListUnroutableResponse> responses) {
-        calls.answer(responses, caller -> RouteWire.encode(messaging.unroutable(caller)));
+        calls.answer(
+                responses, caller -> RouteWire.encode(messaging.unroutable(caller, Deadlines.partialResultTimeout())));
     }
 
     @Override
@@ -163,7 +165,7 @@ public final class ExchangeService extends ExchangeServiceGrpc.ExchangeServiceIm
             List<QueueDefinition> queues =
                     request.hasName() ? List.of(messaging.queue(caller, request.getName())) : messaging.queues(caller);
             Map<String, QueueStatistics> statistics = messaging.statistics(
-                    caller, queues.stream().map(QueueDefinition::name).toList());
+                    caller, queues.stream().map(QueueDefinition::name).toList(), Deadlines.partialResultTimeout());
             ListAmqpQueuesResponse.Builder response = ListAmqpQueuesResponse.newBuilder();
             for (QueueDefinition queue : queues) {
                 response.addQueues(DefinitionWire.encode(new QueueStatus(queue, statistics.get(queue.name()))));

@@ -1,12 +1,10 @@
 package io.millrace.broker.rpc.manage;
 
-import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Unary;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.util.concurrent.Executor;
@@ -17,14 +15,8 @@ import java.util.function.Function;
 record PooledCalls(Executor executor, Errors errors) {
     /** Skips the operation if the client has cancelled the call while it waited for a thread. */
     <A> void answer(StreamObserver<A> responses, Function<Caller, A> operation) {
-        Context call = Context.current();
         try {
-            executor.execute(call.wrap(() -> Unary.answer(responses, errors, () -> {
-                if (call.isCancelled()) {
-                    throw Faults.failed(ErrorCode.CANCELLED, "", "The client has cancelled the call.");
-                }
-                return operation.apply(Callers.current());
-            })));
+            Unary.answerOn(executor, responses, errors, () -> operation.apply(Callers.current()));
         } catch (RejectedExecutionException e) {
             responses.onError(errors.exception(
                     Fault.of(ErrorCode.OVERLOADED, "", "Too many management operations are in progress. Try again.")));

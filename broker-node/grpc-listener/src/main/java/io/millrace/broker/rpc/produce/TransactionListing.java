@@ -52,7 +52,7 @@ public record TransactionListing(
                             "transactions",
                             TransactionServiceGrpc.getListTransactionsMethod(),
                             request.toBuilder().setCoordinatedHere(true).build(),
-                            deadlines.ofCallAtMost(LIST_TIMEOUT),
+                            deadlines.ofPartialResultAtMost(LIST_TIMEOUT),
                             this::listHere);
             parts.responses().forEach(response::mergeFrom);
             response.addAllProblems(parts.problems());

@@ -15,6 +15,7 @@ import io.millrace.broker.queue.worker.UnackedMessage;
 import io.millrace.broker.queue.worker.Worker;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
+import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.v1.ListConsumersRequest;
 import io.millrace.v1.ListConsumersResponse;
@@ -59,8 +60,8 @@ final class ConsumerListing {
         numbers.forEach(number -> Partitions.idOf(queue.topic(), number)); // An unknown partition fails the request.
         Map<Integer, ItemResult<Boolean>> results = router.byBroker(
                 numbers,
-                number -> router.leader(queue.topic(), number),
-                deadlines.ofCall(),
+                number -> leader(queue, number),
+                deadlines.ofPartialResult(),
                 (leader, some) -> addFrom(leader, queue, request, some)
                         .thenApply(done -> Maps.toMap(some, number -> ItemResult.of(true))));
         List<Fault> faults = results.values().stream()
@@ -74,6 +75,15 @@ final class ConsumerListing {
         byId.values().stream().sorted(OLDEST_FIRST).limit(MAX_CONSUMERS).forEach(response::addConsumers);
         return response.setTruncated(response.getTruncated() || byId.size() > MAX_CONSUMERS)
                 .build();
+    }
+
+    /** A partition without a leader must not fail those that this broker leads. A forwarded request fails as a whole. */
+    private int leader(Named queue, int number) {
+        if (router.forwarding() != null && !router.hasLeader(queue.topic(), number)) {
+            throw Faults.unavailable(
+                    queue.queue().resource(), "A partition of the queue has no known leader. Try again.");
+        }
+        return router.leader(queue.topic(), number);
     }
 
     /** All steps run on the thread of the call. */

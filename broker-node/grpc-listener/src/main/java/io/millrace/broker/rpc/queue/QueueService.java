@@ -186,7 +186,8 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
             new ParkedKeys(admin()).of(known).forEach(key -> response.addParked(QueueWire.parked(key)));
         }
         new StoreWaits(queues, router(), deadlines).addTo(response, known, request);
-        return routed().describe(known.topic(), request, response.build(), errors::detail);
+        return new OperatorRequests(router(), Callers.current(), deadlines::ofPartialResult)
+                .describe(known.topic(), request, response.build(), errors::detail);
     }
 
     private static Numbers numbers(String queue, int from, int most) {

@@ -42,7 +42,7 @@ record StoreWaits(QueueCore queues, QueueRouter router, Deadlines deadlines) {
         Map<Integer, String> reasons = ItemResult.succeeded(router.byBroker(
                 offloaded,
                 number -> router.leader(queue.topic(), number),
-                deadlines.ofCallAtMost(LEADER_TIMEOUT),
+                deadlines.ofPartialResultAtMost(LEADER_TIMEOUT),
                 (leader, some) -> leader.isLocal() ? here(leader.scope(), request) : at(leader, request)));
         response.getPartitionsBuilderList()
                 .forEach(partition -> partition.setWaitReason(reasons.getOrDefault(partition.getPartition(), "")));

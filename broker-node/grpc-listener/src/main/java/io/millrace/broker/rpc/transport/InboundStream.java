@@ -44,6 +44,7 @@ final class InboundStream {
     private final RequestFrames.Accounts accounts;
     private final Http2Stream stream;
     private final EventExecutor loop;
+    private volatile boolean isList;
     private final StreamWindow window;
     private final ByteQueue queue;
     private final boolean isGzip;
@@ -119,6 +120,23 @@ final class InboundStream {
 
     RequestFrames.Accounts accounts() {
         return accounts;
+    }
+
+    /** Returns the executor for lists, and records that this call has tasks there. Any thread may call it. */
+    Executor useListExecutor() {
+        isList = true;
+        return accounts.listExecutor();
+    }
+
+    /** Runs a task when the queued tasks of this call have started. */
+    void afterQueuedTasks(Runnable task) {
+        accounts.executor().execute(() -> {
+            if (isList) {
+                accounts.listExecutor().execute(task);
+            } else {
+                task.run();
+            }
+        });
     }
 
     /** Connects the stream to its call, whose caller was accepted. */

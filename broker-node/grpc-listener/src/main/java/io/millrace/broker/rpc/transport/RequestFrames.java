@@ -50,7 +50,8 @@ final class RequestFrames extends Http2FrameListenerDecorator {
             ConnectionBuffers.Account calls,
             ConnectionBuffers.Account requests,
             ConnectionBuffers.Account answers,
-            Executor executor) {}
+            Executor executor,
+            Executor listExecutor) {}
 
     private record OpenCall(InboundStream inbound, ConnectionBuffers.Hold objects) {}
 
@@ -176,7 +177,7 @@ final class RequestFrames extends Http2FrameListenerDecorator {
         if (call != null) {
             call.inbound().close();
             // Tasks of the call may still be queued, and they keep its objects alive.
-            call.inbound().accounts().executor().execute(call.objects()::close);
+            call.inbound().afterQueuedTasks(call.objects()::close);
         }
     }
 

@@ -55,6 +55,10 @@ public final class Transport implements ServerInterceptor {
     private static final int MESSAGE_OVERHEAD_BYTES = 1 << 20;
 
     private static final int MAX_RUNNING_TASKS = 32;
+
+    /** Half of the threads of the pool for blocking calls. */
+    private static final int MAX_RUNNING_LISTS = 8;
+
     private static final AsciiString CONSOLE_HEADER = AsciiString.of(CONSOLE.name());
 
     final Admission admission;
@@ -71,6 +75,7 @@ public final class Transport implements ServerInterceptor {
     private final ConnectionBuffers requests;
     private final ConnectionBuffers answers;
     private final FairExecutor threads;
+    private final FairExecutor listThreads;
     private final String consoleKey;
 
     /** @param maxParsedBytes see {@link ParsedSize} */
@@ -91,6 +96,7 @@ public final class Transport implements ServerInterceptor {
         this.decompression = decompression;
         this.limits = new Limits(settings.maxBatchBytes() + MESSAGE_OVERHEAD_BYTES, ParsedSize.limitBytes(admission));
         this.threads = new FairExecutor(frontEnd.calls(), MAX_RUNNING_TASKS);
+        this.listThreads = new FairExecutor(frontEnd.calls(), MAX_RUNNING_LISTS);
         long heapBytes = Runtime.getRuntime().maxMemory(); // direct memory has the same limit
         this.calls = buffers(heapBytes / 16, 2 * Admission.SMALL_BYTES);
         this.requests = buffers(heapBytes / 16, StreamWindow.INITIAL_BYTES + Admission.SMALL_BYTES);
@@ -174,6 +180,15 @@ public final class Transport implements ServerInterceptor {
         return stream == null ? frontEnd.calls() : stream.accounts().executor();
     }
 
+    /**
+     * As {@link #executorOfCurrentCall}, for a call that queries all brokers. Such calls get only a part of the pool, so that
+     * they delay no others while a broker does not respond. Returns {@code otherwise} for a call within this process.
+     */
+    public static Executor listExecutorOfCurrentCall(Executor otherwise) {
+        InboundStream stream = STREAM.get();
+        return stream == null ? otherwise : stream.useListExecutor();
+    }
+
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
@@ -190,7 +205,8 @@ public final class Transport implements ServerInterceptor {
     }
 
     RequestFrames.Accounts newAccounts() {
-        return new RequestFrames.Accounts(calls.account(), requests.account(), answers.account(), threads.newQueue());
+        return new RequestFrames.Accounts(
+                calls.account(), requests.account(), answers.account(), threads.newQueue(), listThreads.newQueue());
     }
 
     boolean isOfConsole(Http2Headers headers) {
