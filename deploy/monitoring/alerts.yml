@@ -1,11 +1,11 @@
 # Alert rules for Prometheus. docs/operate/runbook.md explains how to diagnose and resolve each alert.
-# They expect the job name "millrace": see docs/operate/monitoring.md.
+# They expect the job name "millrace", or that of the Helm chart: see docs/operate/monitoring.md.
 # The labels job, namespace, service and cluster tell clusters apart, so every aggregation keeps them.
 groups:
   - name: millrace
     rules:
       - alert: MillraceDown
-        expr: 'up{job="millrace"} == 0'
+        expr: 'up{job=~"millrace|.*millrace.*-brokers"} == 0'
         for: 1m
         labels:
           severity: critical
@@ -14,7 +14,7 @@ groups:
           description: 'Prometheus has failed to scrape the broker for one minute.'
           runbook: docs/operate/runbook.md#millracedown
       - alert: MillraceBrokerMissing
-        expr: 'max by (job, namespace, service, cluster) (millrace_brokers{job="millrace"}) - count by (job, namespace, service, cluster) (up{job="millrace"}) > 0 or (max by (job, namespace, service, cluster) (max_over_time(millrace_brokers{job="millrace"}[1d])) unless count by (job, namespace, service, cluster) (up{job="millrace"}))'
+        expr: 'max by (job, namespace, service, cluster) (millrace_brokers{job=~"millrace|.*millrace.*-brokers"}) - count by (job, namespace, service, cluster) (up{job=~"millrace|.*millrace.*-brokers"}) > 0 or (max by (job, namespace, service, cluster) (max_over_time(millrace_brokers{job=~"millrace|.*millrace.*-brokers"}[1d])) unless count by (job, namespace, service, cluster) (up{job=~"millrace|.*millrace.*-brokers"}))'
         for: 1m
         labels:
           severity: critical
@@ -187,7 +187,7 @@ groups:
           description: 'In a cluster, corrupt records are repaired automatically from another replica.'
           runbook: docs/operate/runbook.md#millracedamagefound
       - alert: MillraceRestarts
-        expr: 'changes(process_start_time_seconds{job="millrace"}[1h]) > 2'
+        expr: 'changes(process_start_time_seconds{job=~"millrace|.*millrace.*-brokers"}[1h]) > 2'
         labels:
           severity: warning
         annotations:

@@ -4,8 +4,6 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 {{ include "millrace.metadata" (list . "" .Values.serviceMonitor.labels) }}
 spec:
-  # The alerts and the dashboard expect the job name millrace.
-  jobLabel: app.kubernetes.io/name
   selector:
     matchLabels:
       {{- include "millrace.selector" . | nindent 6 }}

@@ -45,7 +45,7 @@ final class PrometheusIT {
             global: {scrape_interval: 5s, evaluation_interval: 2s}
             rule_files: [alerts.yml]
             scrape_configs:
-              - job_name: millrace
+              - job_name: millrace-brokers
                 file_sd_configs: [{files: ["*.json"], refresh_interval: 2s}]
             """;
 

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -315,9 +316,16 @@ final class ChartIT {
     @Test
     void alertsSelectTheBrokersOfTheirRelease() {
         String release = "{namespace=\"logs\",service=\"millrace-brokers\"";
-        assertThat(rendered("servicemonitor", EVERYTHING).at("/spec/jobLabel").asText())
-                .isEqualTo("app.kubernetes.io/name");
         JsonNode rules = rendered("prometheusrule", EVERYTHING);
+        // Without a jobLabel, the job has the name of the Service. Existing queries rely on that.
+        assertThat(rendered("servicemonitor", EVERYTHING).get("spec").has("jobLabel"))
+                .isFalse();
+        assertThat(Pattern.compile("job=~?\"(.*?)\"")
+                        .matcher(String.join(" ", rules.findValuesAsText("expr")))
+                        .results())
+                .isNotEmpty()
+                .allSatisfy(job -> assertThat(List.of("millrace", "millrace-brokers", "logs-millrace-brokers"))
+                        .allMatch(name -> name.matches(job.group(1))));
         assertThat(rules.findValuesAsText("alert")).contains("MillraceDown").doesNotContain("MillraceShardQuarantined");
         List<String> shipped =
                 parse(shell.run("cat chart/files/alerts.yml")).get(0).findValuesAsText("expr");
