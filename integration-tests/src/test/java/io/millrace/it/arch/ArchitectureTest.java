@@ -461,7 +461,6 @@ class ArchitectureTest {
         "Workloads", // limits the rate of a benchmark
         "ProducerLoad", // limits the rate of a benchmark
         "WarmUp", // leaves CPU time to the rest of the start
-        "ReassignmentTask", // limits the rate of a copy
         "StopCheck", // polls other brokers until their next heartbeats
         "QueueDrain", // polls the leaders of other shards, which send no event
         "ClusterCanStopCommand", // polls the cluster

@@ -10,7 +10,6 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Router;
-import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.produce.Appends;
 import io.millrace.internal.v1.ImportRequest;
 import io.millrace.internal.v1.ImportResponse;
@@ -18,7 +17,6 @@ import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.replication.shard.Shard;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** The call that carries imports to the leader of a target shard, and its throttle. Thread safe; calls block. */
@@ -26,7 +24,6 @@ public final class Imports {
     private final Appends appends;
     private final Admission admission;
     private final Router router;
-    private final LongSupplier nanos;
     private final RatePace pace;
     private final long bytesPerSecond;
 
@@ -34,13 +31,12 @@ public final class Imports {
     private final ReentrantLock turns = new ReentrantLock(true);
 
     /** Registers the handler of the call. */
-    public Imports(Appends appends, Admission admission, Router router, long bytesPerSecond, LongSupplier nanos) {
+    public Imports(Appends appends, Admission admission, Router router, long bytesPerSecond) {
         this.appends = appends;
         this.admission = admission;
         this.router = router;
-        this.nanos = nanos;
         this.bytesPerSecond = bytesPerSecond;
-        this.pace = new RatePace(bytesPerSecond, nanos);
+        this.pace = new RatePace(bytesPerSecond, router.clock());
         router.handlers().register(PeerServiceGrpc.getImportReassignedMethod(), this::accept);
     }
 
@@ -73,8 +69,8 @@ public final class Imports {
         String resource = "shard/" + request.getShard();
         Shard target = appends.partitions().shard(request.getShard());
         appends.requireSpace(target.id(), resource, request.getSerializedSize());
-        Supplier<ImportResponse> write = () ->
-                Waiting.await(target.reassignments().accept(request, deadlineNanos), resource, deadlineNanos, nanos);
+        Supplier<ImportResponse> write =
+                () -> router.awaitLocal(target.reassignments().accept(request, deadlineNanos), resource, deadlineNanos);
         if (request.getUrgent()) {
             return write.get(); // requests that wait for the end of the fence may hold all memory
         }
@@ -82,7 +78,7 @@ public final class Imports {
         Grant grant = admission.admit(
                 Caller.BROKER, Lane.APPEND, request.getSerializedSize(), Runnable::run, granted::complete);
         try (grant) {
-            var unused = Waiting.await(granted, resource, deadlineNanos, nanos);
+            router.awaitLocal(granted, resource, deadlineNanos);
             return write.get();
         }
     }

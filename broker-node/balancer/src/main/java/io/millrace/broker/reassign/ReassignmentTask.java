@@ -1,22 +1,20 @@
 package io.millrace.broker.reassign;
 
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.millrace.broker.coordinator.LeaderTerm;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.layout.Reassignment;
-import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.ImportRequest;
 import io.millrace.replication.reassignment.ReassignmentState;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +32,7 @@ final class ReassignmentTask {
     /** Short, because the time limit of the fence is checked only between calls. */
     private static final long FENCED_CALL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private static final long DELIVERY_MILLIS = 500;
+    private static final long DELIVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Reassignment reassignment;
     private final LeaderTerm term;
@@ -62,9 +60,7 @@ final class ReassignmentTask {
                 reassignment.slots().size(),
                 reassignment.source(),
                 reassignment.target());
-        ReassignmentState.Limits limits = reassignment.reason() == Reassignment.Reason.MANUAL
-                ? ReassignmentState.Limits.MANUAL
-                : ReassignmentState.Limits.BALANCER;
+        ReassignmentState.Limits limits = services.limits().apply(reassignment.reason());
         Retry retry = services.router().retry(reassignment.target());
         try (ReassignmentState state = term.shard()
                 .reassignments()
@@ -77,8 +73,9 @@ final class ReassignmentTask {
             running = state;
             while (isOpen() && term.isCurrent() && !isStopping.getAsBoolean()) {
                 try {
-                    state.setImportBytes(isFenced(state) ? CopyPace.LARGE_BYTES : pace.importBytes());
-                    execute(state, state.next(services.nanos().getAsLong()));
+                    state.setImportBytes(
+                            isFenced(state) ? limits.bytes() : Math.min(limits.bytes(), pace.importBytes()));
+                    execute(state, state.next(nanos()));
                     retry.reset();
                 } catch (FaultException e) {
                     LOG.debug("A step of reassignment {} failed: {}", reassignment.id(), e.fault());
@@ -129,14 +126,22 @@ final class ReassignmentTask {
 
     private void send(ReassignmentState state, ImportRequest request) {
         boolean isFenced = isFenced(state);
-        long begun = services.nanos().getAsLong();
+        long begun = nanos();
         state.imported(services.imports().send(request, deadline(isFenced ? FENCED_CALL_NANOS : CALL_NANOS)));
         services.stats().sent(request.getSerializedSize());
-        long pause = pace.imported(
-                request.getCommand().getBatchesLength(), services.nanos().getAsLong() - begun, newlyAppendedBytes());
+        long pause = pace.imported(request.getCommand().getBatchesLength(), nanos() - begun, newlyAppendedBytes());
         // What is appended during a pause at the end of a pass might have to be copied behind the fence.
-        if (state.progress().step() == ReassignmentState.Step.COPYING_RECORDS) {
-            Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(pause));
+        if (state.progress().step() == ReassignmentState.Step.COPYING_RECORDS && pause > 0) {
+            await(new CompletableFuture<>(), pause);
+        }
+    }
+
+    /** Blocks until an event has happened, or until the timeout. */
+    private void await(CompletableFuture<?> event, long timeoutNanos) {
+        try {
+            var unused = services.router().clock().await(event, timeoutNanos);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt(); // The next call fails, and ends the task.
         }
     }
 
@@ -158,16 +163,12 @@ final class ReassignmentTask {
         int source = reassignment.source();
         boolean hasQueues = hasQueues();
         if (hasQueues) {
-            var unused = services.queues()
-                    .suspend(source)
-                    .orTimeout(DELIVERY_MILLIS, TimeUnit.MILLISECONDS)
-                    .handle((done, failure) -> true)
-                    .join();
+            await(services.queues().suspend(source), DELIVERY_NANOS);
         }
         try {
             long deadline = deadline(FENCED_CALL_NANOS);
-            Waiting.await(
-                    term.shard().reassignments().fence(fence, deadline), "shard/" + source, deadline, services.nanos());
+            services.router()
+                    .awaitLocal(term.shard().reassignments().fence(fence, deadline), "shard/" + source, deadline);
         } finally {
             if (hasQueues) {
                 services.queues().resume(source);
@@ -187,8 +188,12 @@ final class ReassignmentTask {
         return state.progress().step() == ReassignmentState.Step.CUTOVER;
     }
 
+    private long nanos() {
+        return services.router().clock().getAsLong();
+    }
+
     private long deadline(long afterNanos) {
-        return services.nanos().getAsLong() + afterNanos;
+        return nanos() + afterNanos;
     }
 
     Progress progress() {

@@ -11,18 +11,19 @@ import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
-import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.error.FaultException;
+import io.millrace.replication.reassignment.ReassignmentState;
 import io.millrace.replication.shard.Shard;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +53,7 @@ public final class Reassignments implements Coordinator, AutoCloseable {
     private volatile boolean isStopping;
 
     // Used on the coordinator's thread only:
-    private final Set<LeaderTerm> terms = new HashSet<>();
+    private final Set<LeaderTerm> terms = new LinkedHashSet<>();
     private final Set<Job> jobs = new HashSet<>();
     private Layout seen = Layout.INITIAL;
 
@@ -63,7 +64,7 @@ public final class Reassignments implements Coordinator, AutoCloseable {
             Imports imports,
             QueueDispatch queues,
             ReassignmentStats stats,
-            LongSupplier nanos) {}
+            Function<Reassignment.Reason, ReassignmentState.Limits> limits) {}
 
     /** The work of one leader before or after the decision. */
     private record Job(LeaderTerm term, long id, boolean isOpen) {}
@@ -80,6 +81,14 @@ public final class Reassignments implements Coordinator, AutoCloseable {
         this.nextSample = thread.timer(this::sampleFences);
         this.copies = copies;
         this.endings = endings;
+    }
+
+    /** Returns the limits that a broker uses. A move that an operator has requested may pause its partitions for longer. */
+    public static ReassignmentState.Limits limits(Reassignment.Reason reason) {
+        return (reason == Reassignment.Reason.MANUAL
+                        ? ReassignmentState.Limits.MANUAL
+                        : ReassignmentState.Limits.BALANCER)
+                .withImportBytes(CopyPace.LARGE_BYTES);
     }
 
     /** Starts to follow the metadata and the leadership of these shards. Called once. */
@@ -199,16 +208,18 @@ public final class Reassignments implements Coordinator, AutoCloseable {
     /** Lifts the fence or deletes the surplus rows, and then confirms that in the metadata. Blocks. */
     private void end(Shard shard, Reassignment decided) {
         boolean isCommitted = decided.outcome() == Reassignment.Outcome.COMMITTED;
+        int rows = services.limits().apply(decided.reason()).deletedRows();
         for (boolean hasRows = true; hasRows; ) {
             if (isStopping) {
                 return;
             }
             long deadline = thread.deadline(WRITE_NANOS);
-            hasRows = Waiting.await(
-                    shard.reassignments().end(decided.id(), isCommitted, decided.decidedVersion(), deadline),
-                    "shard/" + shard.id(),
-                    deadline,
-                    services.nanos());
+            hasRows = services.router()
+                    .awaitLocal(
+                            shard.reassignments()
+                                    .end(decided.id(), isCommitted, decided.decidedVersion(), rows, deadline),
+                            "shard/" + shard.id(),
+                            deadline);
         }
 
         Layout layout =

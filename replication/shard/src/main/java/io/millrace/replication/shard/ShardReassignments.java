@@ -18,7 +18,6 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardClock;
 import io.millrace.replication.state.ShardCommand;
-import io.millrace.replication.state.ShardCommand.DropPartitions;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.queue.FirstLeases;
 import io.millrace.replication.state.reassignment.Fences;
@@ -153,10 +152,12 @@ public final class ShardReassignments {
      * Applies the outcome of a reassignment, at the source or the target.
      *
      * @param metadataVersion of metadata that contains the outcome
+     * @param maxRows the number of rows that one call may delete
      * @return whether rows remain to be deleted, so that the call must be repeated
      */
-    public CompletableFuture<Boolean> end(long id, boolean committed, long metadataVersion, long deadlineNanos) {
-        EndReassignment command = new EndReassignment(id, committed, metadataVersion, DropPartitions.ROWS_AT_ONCE);
+    public CompletableFuture<Boolean> end(
+            long id, boolean committed, long metadataVersion, int maxRows, long deadlineNanos) {
+        EndReassignment command = new EndReassignment(id, committed, metadataVersion, maxRows);
         return execute(command, new byte[0], deadlineNanos).thenApply(ReassignmentEnded::more);
     }
 

@@ -20,6 +20,7 @@ import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.CreateGroup;
 import io.millrace.replication.state.ShardCommand.CreatePartitions;
+import io.millrace.replication.state.ShardCommand.DropPartitions;
 import io.millrace.replication.state.ShardCommand.InitPosition;
 import io.millrace.replication.state.ShardCommand.NewPartition;
 import io.millrace.replication.state.codec.HeaderCodec;
@@ -124,7 +125,8 @@ class ReassignmentStateTest {
     private void end() {
         for (SteppedShard shard : List.of(source, target)) {
             for (boolean more = true; more; ) {
-                more = shard.immediately(() -> shard.shard.reassignments().end(ID, true, 9, 0))
+                more = shard.immediately(
+                                () -> shard.shard.reassignments().end(ID, true, 9, DropPartitions.ROWS_AT_ONCE, 0))
                         .join();
             }
         }
@@ -201,7 +203,8 @@ class ReassignmentStateTest {
         source.immediately(() -> source.shard.append(batch, 0)).join();
         run(List.of(P0), action -> {});
         var both = CompletableFuture.allOf(
-                target.shard.reassignments().end(ID, true, 9, 0), target.shard.append(batch, 0));
+                target.shard.reassignments().end(ID, true, 9, DropPartitions.ROWS_AT_ONCE, 0),
+                target.shard.append(batch, 0));
         target.drain();
         assertThat(both).isCompleted();
         assertThat(target.values(P0, Isolation.COMMITTED, 1_000)).containsExactly("v");

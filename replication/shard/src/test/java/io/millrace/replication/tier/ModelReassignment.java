@@ -4,6 +4,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.replication.reassignment.ReassignmentState;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand.DropPartitions;
 import io.millrace.replication.write.SteppedShard;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -54,7 +55,7 @@ public final class ModelReassignment {
         if (next != null) {
             call = next.shard
                     .reassignments()
-                    .end(id, isCommitted, id, 0)
+                    .end(id, isCommitted, id, DropPartitions.ROWS_AT_ONCE, 0)
                     .thenAccept(more -> unconfirmed.removeIf(one -> !more && one == next));
         }
         return next != null;

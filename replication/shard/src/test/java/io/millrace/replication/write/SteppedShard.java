@@ -42,10 +42,12 @@ import java.util.function.Supplier;
 /** A real shard in memory, without threads. The test decides when entries are proposed, applied and lost. */
 public final class SteppedShard {
     private static final int MAX_IN_FLIGHT = 2;
+    private static final Fault NOT_LEADER = Fault.of(ErrorCode.NOT_LEADER, "", "another broker leads");
 
-    public final MemoryPartitionIndex index = new MemoryPartitionIndex();
+    public final MemoryPartitionIndex index;
     public final Shard shard;
-    private final List<ByteBuffer> payloads = new ArrayList<>();
+    private final List<ByteBuffer> payloads;
+    private final ManualTime time;
     private final WriteQueue queue;
     private final Deque<InFlight> inFlight = new ArrayDeque<>();
     private final AppliedReads applied;
@@ -55,12 +57,25 @@ public final class SteppedShard {
     private Runnable afterEntry = () -> {};
     private long term = 1;
     private boolean isImmediate;
+    private boolean hasSteppedDown;
 
     private record InFlight(EntryDraft entry, long number, Proposal proposal) {}
 
     /** @param results receives the result of each applied command, also if its caller does not */
     public SteppedShard(int id, ManualTime time, Consumer<CommandResult> results) {
+        this(id, time, results, new MemoryPartitionIndex(), new ArrayList<>());
+    }
+
+    private SteppedShard(
+            int id,
+            ManualTime time,
+            Consumer<CommandResult> results,
+            MemoryPartitionIndex index,
+            List<ByteBuffer> payloads) {
+        this.time = time;
         this.results = results;
+        this.index = index;
+        this.payloads = payloads;
         queue = new WriteQueue(Long.MAX_VALUE, Integer.MAX_VALUE, time);
         shard = new Shard(id, log(), index, ShardConfig.DEFAULT, Time.of(time, time), time, ShardListener.NONE);
         applied = new AppliedReads(shard.table(), index);
@@ -88,6 +103,10 @@ public final class SteppedShard {
     }
 
     private void submit(WriteRequest request) {
+        if (hasSteppedDown) {
+            request.fail(NOT_LEADER);
+            return;
+        }
         Fault refusal = queue.offer(request);
         if (refusal != null) {
             assertThat(request).isInstanceOf(WriteRequest.Scheduled.class);
@@ -167,6 +186,26 @@ public final class SteppedShard {
     public void lead(int skippedTerms) {
         term += skippedTerms;
         shard.machine().onLeadership(new Leadership(term, Leadership.Role.LEADING, "b1-1"));
+    }
+
+    /**
+     * Opens another replica, which continues the log after {@link #elect}. This one must propose nothing more. It believes
+     * that it leads until {@link #stepDown}.
+     */
+    public SteppedShard successor() {
+        index.flush();
+        SteppedShard next = new SteppedShard(shard.id(), time, results, index.crashed(), payloads);
+        next.term = term;
+        next.afterEntry = afterEntry;
+        next.clock.heard(clock.now());
+        return next;
+    }
+
+    /** Lets a replica know that it has a successor, and refuses its writes. */
+    public void stepDown() {
+        hasSteppedDown = true;
+        shard.machine().onLeadership(Leadership.none(term));
+        queue.drain().forEach(request -> request.fail(NOT_LEADER));
     }
 
     /** Runs a check after each entry, once its requests are answered. */

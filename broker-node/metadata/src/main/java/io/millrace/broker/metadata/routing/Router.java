@@ -135,6 +135,12 @@ public final class Router {
         return thread.await(operation.apply(new CallScope(thread, clock, deadlineNanos)), clock);
     }
 
+    /** Awaits work of this broker, such as a write to a shard that it leads. Fails with DEADLINE_EXCEEDED at the deadline. */
+    @CanIgnoreReturnValue
+    public <T> T awaitLocal(CompletableFuture<T> work, String resource, long deadlineNanos) {
+        return await(deadlineNanos, scope -> scope.resumeByDeadline(work, resource));
+    }
+
     /** Awaits {@link #atLeader} for the handler of a method. */
     public <Q, A> A call(
             CallTarget target, CallPolicy policy, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {

@@ -1,12 +1,10 @@
-package io.millrace.broker.metadata.scale.simulation;
+package io.millrace.broker.reassign.model;
 
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.replication.TestBatches;
 import io.millrace.replication.read.TransactionReads;
-import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.PartitionId;
-import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.StorePositions;
 import io.millrace.replication.state.ShardCommand.StoredPosition;
 import io.millrace.replication.state.TransactionTag;
@@ -27,8 +25,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /** Writes one record, one offset and one ack in each transaction, and commits or aborts it. Also acts as its coordinator. */
 final class Copier {
@@ -46,15 +42,13 @@ final class Copier {
         this.cluster = cluster;
         this.clients = clients;
         cluster.stepped(SimulatedCluster.owner(cluster.image(), Slots.of(ID)))
-                .execute(new InitTransactions(ID, ProducerEpoch.NONE, 60_000, producer.producerId()));
+                .execute(new InitTransactions(ID, ProducerEpoch.NONE, 900_000, producer.producerId()));
         begin();
     }
 
     private void begin() {
-        clients.everywhere(
-                Clients.shardsOf(INPUT.topic()),
-                shard -> CompletableFuture.completedFuture(shard.groups().standings(GROUP)),
-                found -> {
+        clients.readEverywhere(
+                Clients.shardsOf(INPUT.topic()), shard -> shard.groups().standings(GROUP), found -> {
                     Invariants.require(
                             found.stream()
                                             .flatMap(List::stream)
@@ -62,8 +56,8 @@ final class Copier {
                                             .sum()
                                     == committed.size(),
                             "a consumer would start at a wrong offset");
-                    if (!cluster.network.isCalm()) {
-                        execute(
+                    if (!cluster.isCalm()) {
+                        clients.submit(
                                 Slots.of(ID),
                                 new AddParticipants(
                                         ID, producer, AddParticipants.Mode.BEGIN, List.of(INPUT, OUTPUT), 0),
@@ -88,7 +82,7 @@ final class Copier {
         clients.retried(
                 OUTPUT,
                 shard -> shard.append(batch, 0),
-                appended -> execute(INPUT, offsets, stored -> decide(cluster.network.chance(70))));
+                appended -> clients.submit(INPUT, offsets, stored -> decide(cluster.simulation.chance(70))));
     }
 
     private void decide(boolean commits) {
@@ -101,10 +95,9 @@ final class Copier {
     }
 
     private void recover(boolean commits) {
-        clients.retried(
+        clients.read(
                 Slots.of(ID),
-                shard -> CompletableFuture.completedFuture(
-                        Objects.requireNonNull(shard.transactions().describe(ID))),
+                shard -> Objects.requireNonNull(shard.transactions().describe(ID)),
                 stored -> {
                     if (stored.transaction().state().isPrepared()) {
                         writeMarkers(stored);
@@ -123,9 +116,7 @@ final class Copier {
                 id -> OptionalInt.of(SimulatedCluster.owner(known, id)));
         clients.everywhere(
                 any -> plan.commands().keySet(),
-                shard -> Clients.execute(
-                        shard,
-                        Objects.requireNonNull(plan.commands().get(shard.id())).get(0)),
+                shard -> Objects.requireNonNull(plan.commands().get(shard)).get(0),
                 results -> {
                     if (results.stream().allMatch(MarkersWritten::isComplete)) {
                         complete(stored.transaction());
@@ -140,15 +131,11 @@ final class Copier {
             committed.add("" + prepared.last().number());
         }
         producer = prepared.current();
-        execute(
+        clients.submit(
                 Slots.of(ID),
                 new CompleteTransaction(
                         ID, producer.producerId(), prepared.last().number()),
                 done -> begin());
-    }
-
-    private <R extends CommandResult> void execute(Object unit, ShardCommand<R> command, Consumer<R> onResult) {
-        clients.retried(unit, shard -> Clients.execute(shard, command), onResult);
     }
 
     void checkAtRest() {

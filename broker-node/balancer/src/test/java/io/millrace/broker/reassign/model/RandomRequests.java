@@ -1,7 +1,7 @@
-package io.millrace.broker.metadata.scale.simulation;
+package io.millrace.broker.reassign.model;
 
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.metadata.replica.TopicEntries;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.replication.shard.Shard;
@@ -42,6 +42,7 @@ import io.millrace.replication.state.transaction.TransactionCommand.CheckTransac
 import io.millrace.replication.state.transaction.TransactionCommand.ExpireTransactions;
 import io.millrace.replication.state.transaction.TransactionCommand.InitTransactions;
 import io.millrace.replication.write.SteppedShard;
+import io.millrace.testing.Simulation;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -62,7 +63,7 @@ final class RandomRequests {
     private static final PartitionId SCRATCH = new PartitionId(SimulatedCluster.SCRATCH, 0);
 
     private final SimulatedCluster cluster;
-    private final Network network;
+    private final Simulation simulation;
     private final Clients clients;
     private final Map<String, UUID> groups = new HashMap<>();
     private final Set<UUID> droppedGroups = new HashSet<>();
@@ -71,17 +72,17 @@ final class RandomRequests {
 
     RandomRequests(SimulatedCluster cluster, Clients clients) {
         this.cluster = cluster;
-        this.network = cluster.network;
+        this.simulation = cluster.simulation;
         this.clients = clients;
         attach(QUEUE);
     }
 
     void send() {
         count++;
-        String name = network.any(SimulatedCluster.NAMES);
+        String name = simulation.oneOf(SimulatedCluster.NAMES);
         UUID group = groups.computeIfAbsent(name, any -> new UUID(3, count));
-        PartitionId id = network.any(SimulatedCluster.PARTITIONS);
-        int action = network.random.nextInt(100);
+        PartitionId id = simulation.oneOf(SimulatedCluster.PARTITIONS);
+        int action = simulation.below(100);
         if (action < 25) {
             send(Slots.of(name), group, aboutSlot(name, group, id));
         } else if (action < 55) {
@@ -91,12 +92,11 @@ final class RandomRequests {
         } else if (action < 72) {
             groups.remove(name);
             droppedGroups.add(group);
-            clients.everywhere(
-                    ClusterImage::servingShards, shard -> Clients.execute(shard, new DropGroup(group)), done -> {});
+            clients.everywhere(ClusterImage::servingShards, shard -> new DropGroup(group), done -> {});
         } else if (action < 73) {
             attach(new UUID(4, count));
         } else if (action < 78) {
-            cluster.invariants.checkScans(network.any(SimulatedCluster.SHARDS));
+            cluster.invariants.checkScans(simulation.oneOf(SimulatedCluster.SHARDS));
         }
     }
 
@@ -117,15 +117,15 @@ final class RandomRequests {
     private Function<Shard, CompletableFuture<?>> aboutSlot(String name, UUID group, PartitionId id) {
         boolean isOfCopier = name.equals(SimulatedCluster.NAMES.get(0));
         int number = count;
-        return switch (network.random.nextInt(14)) {
+        return switch (simulation.below(14)) {
             case 0 ->
                 command(new Subscribe(
                         group, List.of(new Subscription("t" + number % 3, null, 1, Subscription.Start.AT_END, 0))));
             case 1 ->
                 command(new SetOwners(
-                        group, List.of(new NewOwner(id, number, network.chance(30) ? MEMBER : null)), List.of()));
-            case 2 -> command(new NameInstance(group, "i", network.chance(60) ? MEMBER : null, number));
-            case 3 -> command(new PausePartitions(group, List.of(id), network.chance(50)));
+                        group, List.of(new NewOwner(id, number, simulation.chance(30) ? MEMBER : null)), List.of()));
+            case 2 -> command(new NameInstance(group, "i", simulation.chance(60) ? MEMBER : null, number));
+            case 3 -> command(new PausePartitions(group, List.of(id), simulation.chance(50)));
             case 4 ->
                 shard -> shard.putMembers(group, number, number % 2, ByteBuffer.allocate(9), 0)
                         .thenApply(outcome -> outcome.orThrow(""));
@@ -141,13 +141,13 @@ final class RandomRequests {
                         isOfCopier
                                 ? new AbortTransaction(name, -1, 0)
                                 : new ExpireTransactions(Long.MAX_VALUE, List.of(name), List.of()));
-            default -> command(network.chance(5) ? new RetireGroup(group) : new CreateGroup(name, group));
+            default -> command(simulation.chance(5) ? new RetireGroup(group) : new CreateGroup(name, group));
         };
     }
 
     private Function<Shard, CompletableFuture<?>> aboutPartition(PartitionId id, UUID group) {
         PositionMove move = new PositionMove(id, group, 0, PositionMove.ANYWHERE, 1, -1, "" + count);
-        return switch (network.random.nextInt(16)) {
+        return switch (simulation.below(16)) {
             case 0 -> byHandle(id, found -> new InitPosition(found.handle(), group, found.logEnd()));
             case 1 -> byHandle(id, found -> new ClaimPosition(found.handle(), group, MEMBER, 0));
             case 2 -> byHandle(id, found -> new CommitPosition(found.handle(), group, 0, found.logEnd(), -1, ""));
@@ -159,7 +159,7 @@ final class RandomRequests {
             case 9 -> read(shard -> Optional.ofNullable(shard.groups().position(id, group)));
             case 10 -> read(shard -> shard.read(id, 0, 200));
             case 11, 12 -> byHandle(id, found -> new OnQueue(id, QUEUE, lease(found.stableEnd())));
-            default -> command(new OnQueue(id, QUEUE, queueChange(network.random.nextInt(8))));
+            default -> command(new OnQueue(id, QUEUE, queueChange(simulation.below(8))));
         };
     }
 
@@ -170,19 +170,20 @@ final class RandomRequests {
     }
 
     private QueueChange queueChange(long offset) {
-        return switch (network.random.nextInt(10)) {
+        return switch (simulation.below(10)) {
             case 0 -> new QueueChange.Redrive(List.of(offset), true);
             case 1 -> new QueueChange.Purge(offset);
             case 2 -> new QueueChange.Reset(offset);
             default ->
                 new QueueChange.Settle(
-                        List.of(QueueChange.Settlement.of(network.any(List.of(QueueChange.Kind.values())), offset, 1)),
+                        List.of(QueueChange.Settlement.of(
+                                simulation.oneOf(List.of(QueueChange.Kind.values())), offset, 1)),
                         0);
         };
     }
 
     private void writeScratch(UUID group) {
-        int action = network.random.nextInt(200);
+        int action = simulation.below(200);
         if (action < 150) {
             BatchBuilder builder = new BatchBuilder(128);
             for (int i = 0; i < 3; i++) {
@@ -194,11 +195,11 @@ final class RandomRequests {
             send(
                     SCRATCH,
                     group,
-                    byHandle(
-                            SCRATCH, found -> new TrimPartition(SCRATCH, network.random.nextLong(found.logEnd() + 1))));
+                    byHandle(SCRATCH, found -> new TrimPartition(SCRATCH, simulation.between(0, found.logEnd()))));
         } else if (action < 199) {
             clean();
-        } else if (cluster.change(TopicChanges.delete(cluster.image(), SCRATCH.topic()))) {
+        } else if (!cluster.isDeleted(SCRATCH)) {
+            cluster.change(SCRATCH.topic(), TopicEntries::delete);
             dropScratch();
         }
     }
@@ -208,7 +209,7 @@ final class RandomRequests {
             SteppedShard shard = cluster.stepped(id);
             shard.drain();
             if (cluster.invariants.holds(id, SCRATCH) && !cluster.isDeleted(SCRATCH)) {
-                if (network.chance(50)) {
+                if (simulation.chance(50)) {
                     shard.compact(SCRATCH);
                 } else {
                     var unused = shard.erase(SCRATCH, key());
@@ -218,18 +219,16 @@ final class RandomRequests {
     }
 
     private String key() {
-        return "key" + network.random.nextInt(4);
+        return "key" + simulation.below(4);
     }
 
     private void dropScratch() {
         clients.everywhere(
-                Clients.shardsOf(SCRATCH.topic()),
-                shard -> Clients.execute(shard, new DropPartitions(SCRATCH.topic(), 8)),
-                results -> {
+                Clients.shardsOf(SCRATCH.topic()), shard -> new DropPartitions(SCRATCH.topic(), 8), results -> {
                     if (results.stream().anyMatch(PartitionsDropped::more)) {
                         dropScratch();
                     } else {
-                        cluster.change(TopicChanges.gone(cluster.image(), SCRATCH.topic()));
+                        cluster.change(SCRATCH.topic(), TopicEntries::gone);
                     }
                 });
     }
@@ -237,9 +236,7 @@ final class RandomRequests {
     private void attach(UUID queue) {
         var command = new OnQueue(SimulatedCluster.MAIN, OnQueue.ALL, queue, new QueueChange.Attach(true));
         clients.everywhere(
-                Clients.shardsOf(SimulatedCluster.MAIN),
-                shard -> Clients.execute(shard, command),
-                done -> attachedQueues.add(queue));
+                Clients.shardsOf(SimulatedCluster.MAIN), shard -> command, done -> attachedQueues.add(queue));
     }
 
     private static Function<Shard, CompletableFuture<?>> command(ShardCommand<?> command) {

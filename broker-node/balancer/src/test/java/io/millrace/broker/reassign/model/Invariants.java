@@ -1,4 +1,4 @@
-package io.millrace.broker.metadata.scale.simulation;
+package io.millrace.broker.reassign.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,6 +16,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand.ExpireProducers;
 import io.millrace.replication.state.expiry.ProducerExpiry;
 import io.millrace.replication.state.queue.FirstLeases;
+import io.millrace.replication.state.reassignment.ReassignmentCommand;
 import io.millrace.replication.state.row.OpenRows;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.ReassignmentRow;
@@ -46,10 +47,12 @@ final class Invariants {
     private final Set<List<Object>> tenures = new HashSet<>();
     private final Map<PartitionId, FirstLeases> leasesAtFence = new HashMap<>();
     private final Set<Long> damaged = new HashSet<>();
+    private final Map<Long, Reassignment> begun = new HashMap<>();
     private int commits;
     private int cancellations;
 
-    private record Fenced(Map<Object, Set<List<Object>>> contents, long timeMicros, ClusterImage image) {}
+    private record Fenced(
+            Map<Object, Set<List<Object>>> contents, long timeMicros, ClusterImage image, List<Shard> replicas) {}
 
     Invariants(SimulatedCluster cluster) {
         this.cluster = cluster;
@@ -78,6 +81,17 @@ final class Invariants {
         holders.put(unit, shard);
         require(tenure(shard, unit) != ShardReassignments.NOT_SERVED, "the owner does not serve");
         require(tenures.add(List.of(unit, shard, tenure(shard, unit))), "state in memory survives a fence");
+        watch(unit, shard);
+    }
+
+    /** Repeats the waiting fetches at another replica. */
+    void reopened(int shard) {
+        holders.keySet().stream()
+                .filter(unit -> holds(shard, unit) && !cluster.isDeleted(unit))
+                .forEach(unit -> watch(unit, shard));
+    }
+
+    private void watch(Object unit, int shard) {
         if (unit instanceof PartitionId id) {
             AtomicBoolean isWoken = new AtomicBoolean();
             woken.put(id, isWoken);
@@ -86,12 +100,13 @@ final class Invariants {
         }
     }
 
-    void damaged(Reassignment open) {
-        damaged.add(open.id());
+    void damaged(long id) {
+        damaged.add(id);
     }
 
     /** A copy must add up, unless a cancellation has lifted the fence under the last pass. */
-    void checkRefusal(Reassignment open, Fault fault) {
+    void checkRefusal(long id, Fault fault) {
+        Reassignment open = Objects.requireNonNull(begun.get(id));
         boolean isLifted =
                 fenceTerms.containsKey(open.id()) && row(open.source()).hasEnded(open.id());
         require(
@@ -102,8 +117,18 @@ final class Invariants {
                 fault.message());
     }
 
-    void checkFenceTerm(Reassignment open, long term) {
-        require(fenceTerms.getOrDefault(open.id(), -1L) == term, "the commit names another term than the fence");
+    private void checkFenceTerm(Reassignment open, ClusterImage before, ClusterImage after) {
+        long term = fenceTerms.getOrDefault(open.id(), -1L);
+        require(term >= 0, "the commit precedes the fence");
+        for (PartitionId id : open.partitions()) {
+            require(
+                    cluster.isDeleted(id)
+                            || SimulatedCluster.link(after, id).epochBase()
+                                    == SimulatedCluster.link(before, id).epochBase()
+                                            + term
+                                            + ReassignmentCommand.EPOCH_GAP,
+                    "the commit names another term than the fence");
+        }
     }
 
     void checkMetadata(ClusterImage before, ClusterImage after) {
@@ -116,9 +141,13 @@ final class Invariants {
                         "a colocation group is split");
             }
         }
+        begun.putAll(after.layout().reassignments());
         for (Reassignment old : before.layout().reassignments().values()) {
             Reassignment now = after.layout().reassignment(old.id());
             require(now == null || old.isOpen() || now.outcome() == old.outcome(), "an outcome has changed");
+            if (old.isOpen() && now != null && now.outcome() == Reassignment.Outcome.COMMITTED) {
+                checkFenceTerm(old, before, after);
+            }
             commits += now == null && old.outcome() == Reassignment.Outcome.COMMITTED ? 1 : 0;
             cancellations += now == null && old.outcome() == Reassignment.Outcome.CANCELLED ? 1 : 0;
         }
@@ -147,7 +176,11 @@ final class Invariants {
         fenceTerms.put(running.id(), source.index.applied().term());
         inTransit.put(
                 running.id(),
-                new Fenced(Contents.of(source), source.shard.stats().shardTimeMicros(), cluster.image()));
+                new Fenced(
+                        Contents.of(source),
+                        source.shard.stats().shardTimeMicros(),
+                        cluster.image(),
+                        List.of(source.shard, cluster.shard(running.target()))));
         running.partitions()
                 .forEach(id -> leasesAtFence.put(id, source.shard.queues().firstLeases(id, RandomRequests.QUEUE)));
         for (Object unit : units(running)) {
@@ -188,10 +221,13 @@ final class Invariants {
         require(
                 base + owner.leadership().term() >= announced,
                 "a broker with old metadata announces a higher leader epoch");
+        FirstLeases leases = owner.queues().firstLeases(id, RandomRequests.QUEUE);
+        // A replica that was opened after the fence assumes that any record may be leased.
+        boolean isForgotten = !fenced.replicas().contains(owner) && leases.equals(FirstLeases.UNKNOWN);
         require(
                 owner.queues().lastLeaseNanos(id, RandomRequests.QUEUE)
                                 == cluster.clock(owner.id()).getAsLong()
-                        && owner.queues().firstLeases(id, RandomRequests.QUEUE).equals(leasesAtFence.get(id)),
+                        && (isForgotten || leases.equals(leasesAtFence.get(id))),
                 "the owner does not know which records are leased");
         require(
                 Objects.requireNonNull(cluster.image().topic(id.topic()))

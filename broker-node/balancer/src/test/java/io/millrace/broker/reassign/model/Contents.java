@@ -1,4 +1,4 @@
-package io.millrace.broker.metadata.scale.simulation;
+package io.millrace.broker.reassign.model;
 
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.Partition;

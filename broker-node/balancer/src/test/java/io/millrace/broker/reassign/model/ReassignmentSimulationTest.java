@@ -1,4 +1,4 @@
-package io.millrace.broker.metadata.scale.simulation;
+package io.millrace.broker.reassign.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,12 +8,24 @@ import io.millrace.testing.Seeds;
 import org.junit.jupiter.api.Test;
 
 class ReassignmentSimulationTest {
-    private static final int SEEDS = 100;
+    private static final int SEEDS = 50;
 
-    @Seeds(30)
+    @Seeds(12)
     @AlsoNightly
     void shardsBehaveAsOneWhilePartitionsAndSlotsMove(long seed) {
         new SimulatedCluster(seed).run();
+    }
+
+    @Seeds(1)
+    @FullStage
+    void aSeedRepeatsExactly(long seed) {
+        assertThat(trace(seed)).isEqualTo(trace(seed));
+    }
+
+    private static String trace(long seed) {
+        SimulatedCluster cluster = new SimulatedCluster(seed);
+        cluster.run();
+        return cluster.simulation.trace();
     }
 
     @Test

@@ -1,0 +1,90 @@
+package io.millrace.broker.reassign.model;
+
+import com.google.protobuf.ByteString;
+import io.grpc.MethodDescriptor;
+import io.millrace.broker.leader.CallScope;
+import io.millrace.broker.metadata.routing.Router;
+import io.millrace.error.FaultException;
+import io.millrace.internal.v1.ImportRequest;
+import io.millrace.internal.v1.ImportResponse;
+import io.millrace.internal.v1.ImportStep;
+import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.replication.shard.Shard;
+import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
+import io.millrace.replication.state.reassignment.ReassignmentPayloads;
+import io.millrace.testing.Simulation;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Sits between the network and a broker's real handler of imports. It checks them, and damages or repeats some. */
+final class ImportProbe {
+    private static final MethodDescriptor<ImportRequest, ImportResponse> METHOD =
+            PeerServiceGrpc.getImportReassignedMethod();
+
+    /** The router with which the real handler registers. */
+    final Router router;
+
+    private final SimulatedCluster cluster;
+    private final Simulation simulation;
+    private final SteppedBroker broker;
+
+    ImportProbe(SimulatedCluster cluster, SteppedBroker broker) {
+        this.cluster = cluster;
+        this.simulation = cluster.simulation;
+        this.broker = broker;
+        router = Router.inCluster(
+                broker.member.id(), broker.leaders, broker.node, any -> true, broker.partitions::image, broker.node);
+        broker.node.router().handlers().registerAsync(METHOD, this::receive);
+    }
+
+    private CompletableFuture<ImportResponse> receive(ImportRequest sent, CallScope scope) {
+        ImportRequest request = simulation.chance(2) ? miscounted(sent) : sent;
+        if (!cluster.isCalm() && simulation.chance(10)) {
+            cluster.after(simulation.below(simulation.chance(50) ? 4 : 80), () -> {
+                var unused = broker.node.call(
+                        cluster.brokers.leader(request.getShard()).member.id(),
+                        METHOD,
+                        request,
+                        router.deadline(Duration.ofSeconds(2)));
+            });
+        }
+        long id = request.getCommand().getId();
+        Shard target = broker.partitions.shard(request.getShard());
+        long before = target.time().nowMillis();
+        AtomicBoolean mustRefuse = new AtomicBoolean(
+                cluster.isLeader(target) && cluster.invariants.row(target.id()).hasEnded(id));
+        // This runs as soon as the handler has returned, or waits for the log.
+        simulation.after(0, () -> {
+            Invariants.require(target.time().nowMillis() - before <= 5_001, "an import has let records expire early");
+            Invariants.require(!mustRefuse.get(), "records that may be erased enter the log again");
+        });
+        try {
+            return router.handlers().call(METHOD, request, scope);
+        } catch (FaultException e) {
+            mustRefuse.set(false);
+            cluster.invariants.checkRefusal(id, e.fault());
+            throw e;
+        }
+    }
+
+    /** Returns the request that a source with a wrong row in its index would send. */
+    private ImportRequest miscounted(ImportRequest request) {
+        Import command = Import.of(request.getCommand());
+        byte[] payload = request.getPayload().toByteArray();
+        ImportStep.Builder step =
+                ReassignmentPayloads.step(command, ByteBuffer.wrap(payload, 0, command.stepLength())).toBuilder();
+        step.getLogsBuilderList().stream()
+                .flatMap(log -> log.getExtentsBuilderList().stream())
+                .filter(extent -> extent.getRecords() == 1)
+                .limit(1)
+                .forEach(extent -> extent.setRecords(2));
+        ByteBuffer.wrap(payload).put(step.build().toByteArray());
+        cluster.invariants.damaged(command.id());
+        return request.toBuilder()
+                .setPayload(ByteString.copyFrom(payload))
+                .setChecksum(ReassignmentPayloads.checksum(payload))
+                .build();
+    }
+}
