@@ -11,19 +11,18 @@ import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.SimulatedReplica;
+import io.millrace.broker.metadata.routing.SimulatedShard;
 import io.millrace.broker.name.Namespace;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.record.RecordHeader;
 import io.millrace.record.ReservedHeaders;
-import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
-import io.millrace.replication.state.codec.HeaderCodec;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.testing.Simulation;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +38,7 @@ record ModelQueue(
         Usage usage,
         List<Integer> priorities,
         ModelRules rules,
-        SimulatedLog log,
+        SimulatedShard log,
         ReferenceQueue reference,
         DeliveryChecker checker) {
 
@@ -90,7 +89,7 @@ record ModelQueue(
                 usage,
                 priorities,
                 rules,
-                new SimulatedLog(simulation),
+                new SimulatedShard(simulation, shard, new QueueWrites(reference)),
                 reference,
                 new DeliveryChecker(simulation, usage, reference));
     }
@@ -125,11 +124,11 @@ record ModelQueue(
     }
 
     /** Commits the entry that creates the partition and the queue. */
-    void create(long timeMicros) {
+    void create() {
         List<ShardCommand<?>> commands = List.of(
                 new ShardCommand.CreatePartitions(List.of(new ShardCommand.NewPartition(partition(), 0, 0))),
                 new ShardCommand.OnQueue(partition(), declared().entry().id(), new QueueChange.Attach(true)));
-        log.append(HeaderCodec.encode(new EntryHeader(timeMicros, List.of(), commands)), ByteBuffer.allocate(0));
+        log.initialize(commands);
     }
 
     /** Appends messages at the leader, if there is one. The first byte of a body tells the reference its priority. */
@@ -145,7 +144,7 @@ record ModelQueue(
                     body,
                     headers(priority));
         }
-        Replica leader = log.leader();
+        SimulatedReplica leader = log.leader();
         if (leader != null) {
             var unused = leader.shard().append(partition(), batch.build(Compression.NONE), Long.MAX_VALUE);
         }
@@ -186,7 +185,7 @@ record ModelQueue(
 
     /** Submits a change at the leader, if there is one. */
     void order(QueueChange change) {
-        Replica leader = log.leader();
+        SimulatedReplica leader = log.leader();
         if (leader != null) {
             var unused = leader.shard()
                     .execute(

@@ -21,10 +21,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Single operations on an AMQP queue at rest. Nothing races with them, so the reference predicts their exact result. */
-record QueueProbe(Simulation simulation, ModelQueue queue) {
+record QueueProbe(Simulation simulation, SimulatedCluster cluster, ModelQueue queue) {
 
     private QueueDispatch leader() {
-        return Objects.requireNonNull(queue.log().leader()).broker().dispatch();
+        return cluster.broker(Objects.requireNonNull(queue.log().leader()).broker())
+                .dispatch();
     }
 
     private <T> T await(String operation, CompletableFuture<T> answer) {

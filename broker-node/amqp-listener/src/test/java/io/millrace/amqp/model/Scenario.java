@@ -4,9 +4,10 @@ import static io.millrace.testing.Simulation.MILLIS;
 import static io.millrace.testing.Simulation.SECONDS;
 
 import io.millrace.amqp.model.ModelQueue.Usage;
-import io.millrace.amqp.model.SimulatedLog.WriteFaults;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.routing.SimulatedReplica;
+import io.millrace.broker.metadata.routing.SimulatedShard.WriteFaults;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.testing.Simulation;
@@ -281,11 +282,11 @@ final class Scenario {
     }
 
     private void request(ModelQueue queue, String name, Function<QueueDispatch, CompletableFuture<?>> call) {
-        Replica leader = queue.log().leader();
+        SimulatedReplica leader = queue.log().leader();
         if (leader != null && queue.usage() != Usage.KEYED) {
             simulation.log(name, queue);
-            requests.add(new Request(
-                    leader.broker(), name, call.apply(leader.broker().dispatch())));
+            SimulatedBroker broker = cluster.broker(leader.broker());
+            requests.add(new Request(broker, name, call.apply(broker.dispatch())));
         }
     }
 
@@ -312,7 +313,7 @@ final class Scenario {
         for (ModelQueue queue : cluster.queues()) {
             queue.checker().checkAtRest();
             queue.checker().checkExpired();
-            new QueueProbe(simulation, queue).rows();
+            new QueueProbe(simulation, cluster, queue).rows();
             // Without consumers, a new leader may leave the recovery for later.
             if (!queue.reference().isDisturbed() || !queue.checker().consumers().isEmpty()) {
                 queue.reference().rested();
@@ -328,7 +329,7 @@ final class Scenario {
         if (queue.usage() == Usage.KEYED) {
             return;
         }
-        QueueProbe probe = new QueueProbe(simulation, queue);
+        QueueProbe probe = new QueueProbe(simulation, cluster, queue);
         if (!queue.reference().isDisturbed() && !queue.reference().hasExpiries()) {
             withOneOf(channels, probe::requeue);
             probe.publish();
@@ -374,7 +375,7 @@ final class Scenario {
             queue.reference()
                     .messages()
                     .forEach(one -> simulation.check(!one.isOpen(), Invariant.NO_LOSS, queue, "has lost", one));
-            new QueueProbe(simulation, queue).rows();
+            new QueueProbe(simulation, cluster, queue).rows();
         }
     }
 

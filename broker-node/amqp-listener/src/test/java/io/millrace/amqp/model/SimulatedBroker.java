@@ -18,12 +18,14 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
+import io.millrace.broker.metadata.routing.SimulatedReplica;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.source.RecordLoader;
 import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.broker.rpc.queue.WorkStreams;
+import io.millrace.replication.ShardListener;
 import io.millrace.replication.shard.Shard;
 import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.testing.SimulatedThread;
@@ -43,10 +45,10 @@ final class SimulatedBroker {
     private final SimulatedCluster cluster;
     private final int id;
     private final Admission admission;
-    private final List<Replica> replicas = new ArrayList<>();
+    private final List<SimulatedReplica> replicas = new ArrayList<>();
     private final LeaderTable leaders = new LeaderTable();
     private final LocalShards shards =
-            new LocalShards(() -> replicas.stream().map(Replica::shard).toList());
+            new LocalShards(() -> replicas.stream().map(SimulatedReplica::shard).toList());
     private final Partitions partitions;
     private final QueueDispatch dispatch;
     private final WorkStreams streams;
@@ -66,7 +68,9 @@ final class SimulatedBroker {
         this.cluster = cluster;
         this.id = id;
         this.admission = new Admission(2 * laneBytes, 2 * laneBytes, Duration.ofSeconds(30));
-        cluster.queues().forEach(queue -> replicas.add(new Replica(simulation, this, queue, indexes.apply(queue))));
+        cluster.queues()
+                .forEach(queue -> replicas.add(new SimulatedReplica(
+                        simulation, queue.log(), id, indexes.apply(queue), ShardListener.NONE, this::checkReadGrant)));
         Routes routes = Routes.inCluster(id, number -> shard(number).leadership(), leaders, cluster::image, () -> true);
         this.partitions = new Partitions(cluster::image, this::shard, routes);
         RecordLoader loader =
@@ -89,7 +93,7 @@ final class SimulatedBroker {
         return id;
     }
 
-    Replica replica(ModelQueue queue) {
+    SimulatedReplica replica(ModelQueue queue) {
         return replicas.get(queue.shard() - 1);
     }
 

@@ -12,6 +12,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicSet;
 import io.millrace.broker.metadata.layout.Layout;
 import io.millrace.broker.metadata.quota.QuotaSet;
+import io.millrace.broker.metadata.routing.SimulatedReplica;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.state.FeedMemory;
 import io.millrace.storage.index.MemoryPartitionIndex;
@@ -54,7 +55,7 @@ final class SimulatedCluster {
         brokerIds.forEach(id ->
                 brokers.add(new SimulatedBroker(simulation, this, id, laneBytes, any -> new MemoryPartitionIndex())));
         for (ModelQueue queue : queues) {
-            queue.create(simulation.instant().toEpochMilli() * 1_000);
+            queue.create();
             queue.log().depose();
             elect(queue, broker(queue.shard()), 0);
         }
@@ -142,10 +143,10 @@ final class SimulatedCluster {
 
     /** Changes the leader after it has stopped dispatch, as before a planned stop. */
     void transfer(ModelQueue queue) {
-        Replica leader = queue.log().leader();
+        SimulatedReplica leader = queue.log().leader();
         if (leader != null) {
-            simulation.log(leader.broker(), "suspends", queue);
-            QueueDispatch dispatch = leader.broker().dispatch();
+            simulation.log(broker(leader.broker()), "suspends", queue);
+            QueueDispatch dispatch = broker(leader.broker()).dispatch();
             var unused = dispatch.suspend(queue.shard());
             simulation.run(20 * MILLIS);
             if (simulation.chance(80)) {
@@ -193,9 +194,9 @@ final class SimulatedCluster {
                 queue -> broker.replica(queue).recoveredIndex());
         brokers.set(broker.id() - 1, next);
         for (ModelQueue queue : queues) {
-            Replica leader = queue.log().leader();
+            SimulatedReplica leader = queue.log().leader();
             if (leader != null) {
-                next.learnLeader(queue, queue.log().term(), leader.broker().id());
+                next.learnLeader(queue, queue.log().term(), leader.broker());
             }
         }
     }
