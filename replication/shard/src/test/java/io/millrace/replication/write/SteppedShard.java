@@ -237,7 +237,11 @@ public final class SteppedShard {
 
     /** Returns the values that a client reads, which advances only by the batches that it receives. */
     public List<String> values(PartitionId id, Isolation isolation, int maxBytes) {
-        PartitionStatus status = status(id);
+        return values(shard, id, isolation, maxBytes);
+    }
+
+    public static List<String> values(Shard shard, PartitionId id, Isolation isolation, int maxBytes) {
+        PartitionStatus status = Objects.requireNonNull(shard.partition(id));
         List<String> values = new ArrayList<>();
         for (long offset = status.logStart(); offset < isolation.end(status); ) {
             ByteBuffer batches = shard.read(id, offset, maxBytes, isolation).batches();

@@ -30,14 +30,17 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedNetwork implements AutoCloseable {
     private static final long MAX_DELAY_NANOS = 2 * Simulation.MILLIS;
     private static final long MAX_LATE_NANOS = 8 * Simulation.SECONDS;
+    private static final long MAX_REPEAT_NANOS = 200 * Simulation.MILLIS;
 
     /** The calls that are not idempotent. The router never repeats them after an unknown outcome, and neither does TCP. */
-    private static final Set<MethodDescriptor<?, ?>> SENT_ONCE = Set.of(PeerServiceGrpc.getAppendInTransactionMethod());
+    private static final Set<MethodDescriptor<?, ?>> SENT_ONCE =
+            Set.of(PeerServiceGrpc.getAppendInTransactionMethod(), PeerServiceGrpc.getCommitTransactionMethod());
 
     private final Simulation simulation;
     private final BlockingTasks tasks;
     private final Map<Integer, Node> nodes = new HashMap<>();
     private int faultPercent;
+    private int repeatPercent;
 
     public SimulatedNetwork(Simulation simulation) {
         this.simulation = simulation;
@@ -56,6 +59,11 @@ public final class SimulatedNetwork implements AutoCloseable {
         faultPercent = percent;
     }
 
+    /** Sets the probability that a call also arrives a moment later, among the next steps of its caller. */
+    public void setRepeatPercent(int percent) {
+        repeatPercent = percent;
+    }
+
     public BlockingTasks tasks() {
         return tasks;
     }
@@ -63,6 +71,15 @@ public final class SimulatedNetwork implements AutoCloseable {
     @Override
     public void close() {
         tasks.close();
+    }
+
+    private void repeat(Runnable arrival) {
+        if (simulation.chance(faultPercent)) {
+            transmit(arrival);
+        }
+        if (repeatPercent > 0 && simulation.chance(repeatPercent)) {
+            simulation.after(simulation.between(1, MAX_REPEAT_NANOS), arrival);
+        }
     }
 
     private void transmit(Runnable arrival) {
@@ -159,8 +176,8 @@ public final class SimulatedNetwork implements AutoCloseable {
                             : () -> response.completeExceptionally(
                                     Waiting.faultOf(failure, "").asException())));
             transmit(() -> other.serve(method, request, timeoutNanos, respond));
-            if (!SENT_ONCE.contains(method) && simulation.chance(faultPercent)) {
-                transmit(() -> other.serve(method, request, timeoutNanos, (value, failure) -> {}));
+            if (!SENT_ONCE.contains(method)) {
+                repeat(() -> other.serve(method, request, timeoutNanos, (value, failure) -> {}));
             }
             return response;
         }

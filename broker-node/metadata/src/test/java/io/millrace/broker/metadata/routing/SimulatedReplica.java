@@ -3,6 +3,7 @@ package io.millrace.broker.metadata.routing;
 import static io.millrace.testing.Simulation.MICROS;
 import static io.millrace.testing.Simulation.MILLIS;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.replication.Leadership;
@@ -27,6 +28,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +57,8 @@ public final class SimulatedReplica {
 
     /** How far the shard's clock is set back. To save time, a follower applies its entries only when it needs them. */
     private long replayNanos;
+
+    private boolean isImmediate;
 
     /** @param onRead runs before each read of a payload */
     public SimulatedReplica(
@@ -127,6 +131,11 @@ public final class SimulatedReplica {
         if (log.leader() == this) {
             log.observer().submitted(request);
         }
+        if (isImmediate) {
+            writer.submit(request);
+            drain();
+            return;
+        }
         if (log.observer().mayRefuse(request) && simulation.chance(log.faults().refused())) {
             log.observer().refused(request);
             simulation.after(
@@ -169,13 +178,45 @@ public final class SimulatedReplica {
             fail(writer.abandon(UNKNOWN), UNKNOWN);
         }
         long maxNanos = simulation.chance(log.faults().slow()) ? 1_500 * MILLIS : 4 * MILLIS;
+        int raftIndex = log.lastIndex() + 1;
         whileLeading(simulation.between(MILLIS / 2, maxNanos), () -> {
-            commit();
-            writer.succeed(Objects.requireNonNull(result));
-            proposal = null;
-            result = null;
-            propose();
+            if (log.lastIndex() < raftIndex) {
+                finishEntry();
+                propose();
+            }
         });
+    }
+
+    private void finishEntry() {
+        commit();
+        writer.succeed(Objects.requireNonNull(result));
+        proposal = null;
+        result = null;
+    }
+
+    /**
+     * Runs a task that blocks its thread for its writes, such as a compaction. Each write is committed at once, after
+     * those that are queued. This replica must be the current leader, and must not be answering a write.
+     */
+    @CanIgnoreReturnValue
+    public <T> T immediately(Function<Shard, T> task) {
+        isImmediate = true;
+        try {
+            return task.apply(shard);
+        } finally {
+            isImmediate = false;
+        }
+    }
+
+    private void drain() {
+        isImmediate = false; // The answers may cause further writes, which must only be queued.
+        while (proposal != null || writer.hasNext()) {
+            if (proposal == null) {
+                proposal = writer.propose(writer.queued(), log.term(), clock.stamp());
+            }
+            finishEntry();
+        }
+        isImmediate = true;
     }
 
     /** The requests of a refused entry return to the queue. Some appends expire there, so the others get new offsets. */
