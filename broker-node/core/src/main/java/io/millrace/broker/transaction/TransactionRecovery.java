@@ -9,6 +9,7 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.transaction.Transaction;
 import io.millrace.replication.state.transaction.TransactionCommand.AbortTransaction;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +35,7 @@ final class TransactionRecovery implements Coordinator {
     private final Function<Shard, TransactionSweep> sweeps;
     private final Executor sweeper;
     private final CoordinatorThread.Timer nextCheck;
-    private final Set<LeaderTerm> terms = new HashSet<>();
+    private final Set<LeaderTerm> terms = new LinkedHashSet<>();
     private final Set<String> aborting = new HashSet<>();
 
     TransactionRecovery(
