@@ -1,18 +1,21 @@
 package io.millrace.mirror.control;
 
 import com.google.common.base.Suppliers;
+import com.google.common.collect.Maps;
 import com.google.common.collect.Multimaps;
 import com.google.common.collect.Sets;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
+import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.ItemResult;
-import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.RequestWorkers;
-import io.millrace.broker.metadata.routing.Route;
+import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.common.Faults;
@@ -32,11 +35,13 @@ import io.millrace.replication.state.mirror.MirrorCommand.MirrorPositions;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -190,10 +195,16 @@ final class GroupCopy {
 
     private void write(QualifiedName name, List<StoredPosition> positions) {
         UUID group = create(name);
-        long deadline = services.deadline();
-        int copied =
-                services.commands().router().run(deadline, image -> store(image, group, name, positions, deadline));
-        if (copied < positions.size()) {
+        Router router = services.commands().router();
+        var accepted = router.await(
+                services.deadline(),
+                scope -> router.byLeader(
+                        scope,
+                        positions,
+                        one -> CallTarget.partition(one.partition()),
+                        CallPolicy.QUICK_FAILOVER,
+                        (leader, some) -> store(leader, group, name, some)));
+        if (ItemResult.orThrow(accepted).containsValue(false)) {
             throw noLeader(name);
         }
     }
@@ -214,20 +225,15 @@ final class GroupCopy {
                 .id();
     }
 
-    /** Returns the number of positions that the shards have accepted. */
-    private int store(
-            ClusterImage image, UUID group, QualifiedName name, List<StoredPosition> positions, long deadlineNanos) {
-        int accepted = positions.size();
-        for (var shard : Multimaps.index(positions, one -> Partitions.shardOf(image, one.partition()))
-                .asMap()
-                .entrySet()) {
-            for (MirrorPositions command : MirrorPositions.split(group, term, List.copyOf(shard.getValue()))) {
-                accepted -= services.commands()
-                        .execute(new Route(shard.getKey(), image), command, GroupName.resource(name), deadlineNanos)
-                        .refused()
-                        .size();
-            }
-        }
-        return accepted;
+    /** Returns for each position whether the shard has accepted it. */
+    private CompletableFuture<Map<StoredPosition, ItemResult<Boolean>>> store(
+            Destination leader, UUID group, QualifiedName name, List<StoredPosition> positions) {
+        Set<PartitionId> refused = new HashSet<>();
+        return Steps.inOrder(
+                        MirrorPositions.split(group, term, positions),
+                        command -> services.commands()
+                                .submitAt(leader, command, GroupName.resource(name))
+                                .thenAccept(copied -> refused.addAll(copied.refused())))
+                .thenApply(done -> Maps.toMap(positions, one -> ItemResult.of(!refused.contains(one.partition()))));
     }
 }
