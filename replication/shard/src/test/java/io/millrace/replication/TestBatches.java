@@ -59,4 +59,10 @@ public final class TestBatches {
         }
         return builder;
     }
+
+    /** Gives a batch an offset and an epoch. */
+    public static ByteBuffer at(long offset, int epoch, ByteBuffer batch) {
+        BatchHeader.writeOffsetAndEpoch(batch, batch.position(), offset, epoch);
+        return batch;
+    }
 }

@@ -3,6 +3,7 @@ package io.millrace.broker.periodic;
 import io.millrace.common.Threads;
 import io.millrace.time.Time;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -17,14 +18,25 @@ import java.util.function.LongSupplier;
  * task that blocks delays no other. Thread safe.
  */
 public final class TaskScheduler implements AutoCloseable {
-    private final ScheduledExecutorService timer = Time.system().timers(1, Threads.named("broker-task-timer"));
-    private final ExecutorService workers = Executors.newCachedThreadPool(Threads.numbered("broker-task"));
+    private final ScheduledExecutorService timer;
+    private final ExecutorService workers;
     private final Map<String, LongAdder> failures = new ConcurrentHashMap<>();
     private final BiConsumer<String, LongSupplier> counters;
 
     /** @param counters is called once for each name of a task, with the number of its failures */
     public TaskScheduler(BiConsumer<String, LongSupplier> counters) {
+        this(
+                counters,
+                Time.system().timers(1, Threads.named("broker-task-timer")),
+                Executors.newCachedThreadPool(Threads.numbered("broker-task")));
+    }
+
+    /** @param workers must start each task at once */
+    public TaskScheduler(
+            BiConsumer<String, LongSupplier> counters, ScheduledExecutorService timer, ExecutorService workers) {
         this.counters = counters;
+        this.timer = timer;
+        this.workers = workers;
     }
 
     /** Returns an empty group of tasks that run by the machine's clock. The caller closes it. */
@@ -41,6 +53,11 @@ public final class TaskScheduler implements AutoCloseable {
     public PeriodicTasks newTasks(Time time, int threads) {
         ScheduledExecutorService own = time.timers(threads, Threads.numbered("broker-timed-task"));
         return new PeriodicTasks(this::failures, own, Runnable::run, own::shutdown);
+    }
+
+    /** Runs a task that may block on a worker, once. A failure is counted and logged. */
+    public CompletableFuture<?> runOnce(String name, Runnable task) {
+        return CompletableFuture.runAsync(() -> failures(name).attempt(task, task), workers);
     }
 
     /** Returns a new record of failures, which are added to the counter of the task with this name. */

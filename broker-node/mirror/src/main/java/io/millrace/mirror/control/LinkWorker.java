@@ -1,6 +1,7 @@
 package io.millrace.mirror.control;
 
 import com.google.common.collect.Maps;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.mirror.MirrorChanges;
@@ -12,7 +13,6 @@ import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.periodic.TaskFailures;
 import io.millrace.broker.periodic.TaskScheduler;
 import io.millrace.common.Faults;
-import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -29,9 +29,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +47,9 @@ final class LinkWorker implements AutoCloseable {
     /** Time between two rounds that also read the settings of all topics and groups. */
     private static final Duration FULL_ROUND = Duration.ofSeconds(25);
 
+    /** A round waits for the promotions before it, whose calls all have deadlines. */
+    private static final Duration ROUND_PATIENCE = Duration.ofHours(1);
+
     private static final Duration END_PATIENCE = Duration.ofSeconds(2);
 
     private final LinkServices services;
@@ -61,14 +63,18 @@ final class LinkWorker implements AutoCloseable {
     private final PeriodicTasks rounds;
     private final TaskFailures failures;
 
-    /** Closes the source, which may have to wait for a request. */
-    private final Thread closer;
+    private final TaskScheduler scheduler;
 
-    private final CountDownLatch firstRound = new CountDownLatch(1);
-    private final CountDownLatch closed = new CountDownLatch(1);
+    private final CompletableFuture<Boolean> firstRound = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
+    private volatile CompletableFuture<?> sourceClosed = new CompletableFuture<>();
 
-    /** Held by a round or a promotion. Otherwise a round could overwrite the final offsets of a promotion with older ones. */
-    private final ReentrantLock turn = new ReentrantLock(true);
+    /**
+     * The end of the last turn that was requested. Rounds and promotions take turns, because a round could otherwise overwrite the
+     * final offsets of a promotion with older ones.
+     */
+    private final AtomicReference<CompletableFuture<Boolean>> lastTurn =
+            new AtomicReference<>(CompletableFuture.completedFuture(true));
 
     /** Written by the holder of the turn. */
     private volatile LinkView view;
@@ -88,13 +94,20 @@ final class LinkWorker implements AutoCloseable {
         this.queues = new QueueCopy(services.queues(), source, link.prefix());
         this.rounds = scheduler.newTasks();
         this.failures = scheduler.failures("link-rounds");
-        this.closer = Threads.daemon("link-" + link.name(), source::close);
+        this.scheduler = scheduler;
         this.view = LinkView.initial(services.time().millis());
         this.fullRoundNanos = services.nanos().getAsLong();
     }
 
     void start() {
-        rounds.every(failures.task(), Duration.ZERO, ROUND, this::round);
+        rounds.every(
+                failures.task(),
+                Duration.ZERO,
+                ROUND,
+                () -> inTurn(ROUND_PATIENCE, () -> {
+                    round();
+                    return true;
+                }));
     }
 
     /** Returns the services of this worker, which change the metadata only in its term. */
@@ -123,7 +136,7 @@ final class LinkWorker implements AutoCloseable {
     }
 
     private void round() {
-        turn.lock();
+
         try {
             long now = services.nanos().getAsLong();
             boolean isFull = now - fullRoundNanos >= 0;
@@ -137,13 +150,12 @@ final class LinkWorker implements AutoCloseable {
             view = view.withProblem("Unexpected error. See the log of the broker that leads the metadata.");
             throw new IllegalStateException("Unexpected error in link " + link.name() + ": " + e, e);
         } finally {
-            turn.unlock();
-            firstRound.countDown();
+            firstRound.complete(true);
         }
     }
 
     private void report(String problem) {
-        if (closed.getCount() > 0 && term.isCurrent()) {
+        if (!closed.isDone() && term.isCurrent()) {
             if (!problem.isEmpty() && failures.failed(link.name(), problem)) {
                 LOG.warn("Link {} has a problem, and will retry: {}", link.name(), problem);
             } else if (problem.isEmpty() && failures.succeeded(link.name())) {
@@ -290,39 +302,39 @@ final class LinkWorker implements AutoCloseable {
         return groups.copy(plan, topics, sides, source::cluster);
     }
 
-    /** Runs work between two rounds. Faults: OVERLOADED if a round takes too long. */
+    /** Runs work after all earlier turns. Faults: OVERLOADED if those take too long. */
     <T> T inTurn(Duration patience, Supplier<T> work) {
-        if (!await(() -> turn.tryLock(patience.toNanos(), TimeUnit.NANOSECONDS))) {
-            String problem = view.problem();
-            throw Faults.failed(
-                    ErrorCode.OVERLOADED,
-                    link.resource(),
-                    problem.isEmpty() ? "The link is still waiting for its source. Try again." : problem);
-        }
+        CompletableFuture<Boolean> turn = new CompletableFuture<>();
+        CompletableFuture<Boolean> previous = lastTurn.getAndSet(turn);
         try {
+            if (!await(previous, patience)) {
+                String problem = view.problem();
+                throw Faults.failed(
+                        ErrorCode.OVERLOADED,
+                        link.resource(),
+                        problem.isEmpty() ? "The link is still waiting for its source. Try again." : problem);
+            }
             return work.get();
         } finally {
-            turn.unlock();
+            // A turn that has timed out must not let the next one pass those before it.
+            var unused = previous.thenAccept(turn::complete);
         }
     }
 
     /** Waits for a time, unless the worker is closed. */
     void pause(long nanos) {
-        var unused = await(() -> closed.await(nanos, TimeUnit.NANOSECONDS));
+        await(closed, Duration.ofNanos(nanos));
     }
 
     /** Waits for a limited time until the view has the results of a round. */
     void awaitFirstRound(Duration patience) {
-        var unused = await(() -> firstRound.await(patience.toNanos(), TimeUnit.NANOSECONDS));
+        await(firstRound, patience);
     }
 
-    private interface Wait {
-        boolean run() throws InterruptedException;
-    }
-
-    private boolean await(Wait wait) {
+    @CanIgnoreReturnValue
+    private boolean await(CompletableFuture<?> event, Duration timeout) {
         try {
-            return wait.run();
+            return services.commands().router().clock().await(event, timeout.toNanos());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw Faults.failed(ErrorCode.STOPPING, link.resource(), "The broker is stopping.", e);
@@ -332,13 +344,14 @@ final class LinkWorker implements AutoCloseable {
     /** Ends the running round at its next request to the source. Does not block; called once. */
     @Override
     public void close() {
-        closed.countDown();
+        closed.complete(true);
         rounds.stop();
-        closer.start();
+        // The source may have to wait for a request before it closes.
+        sourceClosed = scheduler.runOnce(failures.task(), source::close);
     }
 
     boolean hasEnded() {
-        return rounds.awaitEnd(Duration.ZERO) && !closer.isAlive();
+        return rounds.awaitEnd(Duration.ZERO) && sourceClosed.isDone();
     }
 
     /** Waits for the last round of a closed worker, and interrupts it if it takes long. */
@@ -347,6 +360,6 @@ final class LinkWorker implements AutoCloseable {
             rounds.interrupt();
             var unused = rounds.awaitEnd(END_PATIENCE);
         }
-        Threads.join(closer, END_PATIENCE.toMillis());
+        var unused = ItemResult.attempt(() -> await(sourceClosed, END_PATIENCE));
     }
 }

@@ -7,6 +7,7 @@ import static io.millrace.replication.state.mode.WriteMode.MIRROR;
 import static io.millrace.replication.state.mode.WriteMode.READ_ONLY;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.record.BatchHeader;
 import io.millrace.replication.TestBatches;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.EntryHeader;
@@ -44,12 +45,12 @@ class MirrorFormatsTest {
     @Test
     void bytesAreThoseOfTheGoldenFile() throws IOException {
         List<String> lines = new ArrayList<>();
-        ByteBuffer batch = ModelSource.at(500, 4, TestBatches.transactional(7, 0, 9, "k", "v"));
+        ByteBuffer batch = TestBatches.at(500, 4, TestBatches.transactional(7, 0, 9, "k", "v"));
         CreatePartitions create = new CreatePartitions(
                 List.of(new NewPartition(P0, 1_000, 0, MIRROR, 1), new NewPartition(P1, 1_000, 0, MIRROR, 1)));
         EntryHeader header = new EntryHeader(
                 9,
-                List.of(AppendPart.ofMirrored(ModelSource.header(batch), 1, 4)),
+                List.of(AppendPart.ofMirrored(BatchHeader.read(batch, batch.position()), 1, 4)),
                 List.of(create, new TrimPartition(P0, 500, 1)));
         assertThat(HeaderCodec.decode(HeaderCodec.encode(header))).isEqualTo(header);
         lines.add("entry " + HEX.formatHex(HeaderCodec.encode(header)));

@@ -109,7 +109,7 @@ class WriteModeTest {
     private CompletableFuture<Appended> copy(long offset, int epoch, ByteBuffer batch) {
         return append(new NewBatch(
                         P0,
-                        ModelSource.at(offset, epoch, batch),
+                        TestBatches.at(offset, epoch, batch),
                         shard.status(P0).logEnd())
                 .mirrored(1));
     }

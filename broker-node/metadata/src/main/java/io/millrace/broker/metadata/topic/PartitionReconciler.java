@@ -141,11 +141,9 @@ public final class PartitionReconciler implements Coordinator {
             refresh();
         });
         return ItemResult.each(topics, topic -> {
-            Waiting.await(
-                    Objects.requireNonNull(requests.get(topic.id())),
-                    topic.resource(),
-                    deadlineNanos,
-                    thread::machineNanos);
+            steps.commands()
+                    .router()
+                    .awaitLocal(Objects.requireNonNull(requests.get(topic.id())), topic.resource(), deadlineNanos);
             return topic;
         });
     }

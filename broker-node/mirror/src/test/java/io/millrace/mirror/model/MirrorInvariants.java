@@ -1,6 +1,5 @@
-package io.millrace.replication.mirror;
+package io.millrace.mirror.model;
 
-import static io.millrace.replication.ShardRig.P0;
 import static io.millrace.replication.state.mode.WriteMode.MIRROR;
 import static io.millrace.replication.state.mode.WriteMode.READ_ONLY;
 import static io.millrace.replication.state.mode.WriteMode.WRITABLE;
@@ -10,6 +9,7 @@ import io.millrace.record.BatchHeader;
 import io.millrace.record.Batches;
 import io.millrace.replication.ReadBatches;
 import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.mode.WriteState;
 import io.millrace.replication.state.queue.QueueRows;
@@ -19,29 +19,25 @@ import io.millrace.replication.write.SteppedShard;
 import io.millrace.storage.PartitionIndex;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Compares each state of a partition with the previous one. A violation's message begins with its name. */
 final class MirrorInvariants {
     static final UUID GROUP = new UUID(3, 4);
-    static final UUID QUEUE = new UUID(5, 6);
 
-    /** What is stored for the partition after an entry. */
+    /** What is stored for the partition after an entry. The mark is -1 until the queue is attached. */
     record State(Partition partition, @Nullable Position position, long queueMark) {
-        static State of(SteppedShard shard, Partition partition) {
+        static State of(SteppedShard shard, Partition partition, UUID queue) {
             try (PartitionIndex.View rows = shard.index.view()) {
                 check(
                         !partition.write().isMirror()
                                 || (!partition.hasOpenRecords()
                                         && ProducerRow.get(rows, partition.handle(), ModelSource.PRODUCER) == null),
                         "PRODUCER: a mirror has a producer or an open transaction");
+                var mark = QueueRows.mark(rows, partition.handle(), queue);
                 return new State(
-                        partition,
-                        PositionRow.get(rows, partition.handle(), GROUP),
-                        Objects.requireNonNull(QueueRows.mark(rows, partition.handle(), QUEUE))
-                                .low());
+                        partition, PositionRow.get(rows, partition.handle(), GROUP), mark == null ? -1 : mark.low());
             }
         }
 
@@ -65,7 +61,8 @@ final class MirrorInvariants {
     /** The batches of an entry are applied before its commands, so they were appended under the previous mode. */
     void checkBatches(State before, State after, SteppedShard shard, ModelSource source, int advertisedEpoch) {
         long from = Math.max(before.partition().logEnd(), after.partition().logStart());
-        List<BatchHeader> added = read(shard, from, after.partition().logEnd());
+        List<BatchHeader> added =
+                read(shard, after.partition().id(), from, after.partition().logEnd());
         for (BatchHeader batch : added) {
             int epoch = batch.partitionLeaderEpoch();
             check(lastEpoch <= epoch && epoch <= advertisedEpoch, "EPOCH: " + epoch + " follows " + lastEpoch);
@@ -89,11 +86,11 @@ final class MirrorInvariants {
         }
     }
 
-    private static List<BatchHeader> read(SteppedShard shard, long from, long end) {
+    private static List<BatchHeader> read(SteppedShard shard, PartitionId id, long from, long end) {
         List<BatchHeader> headers = new ArrayList<>();
         try {
             for (long offset = from; offset < end; ) {
-                ReadBatches read = shard.shard.read(P0, offset, 1 << 20);
+                ReadBatches read = shard.shard.read(id, offset, 1 << 20);
                 new Batches(read.batches()).forEach(batch -> headers.add(batch.header()));
                 offset = read.nextOffset();
             }
@@ -113,6 +110,9 @@ final class MirrorInvariants {
         Position position = after.position();
         long end = after.partition().logEnd();
         check(!isMirrored(position) || offset(position) <= end, "POSITION: it exceeds the log end");
+        check(
+                position != null || before.position() == null,
+                "DELETE: a link has deleted an offset that the source has");
         check(after.queueMark() <= end, "QUEUE: its mark exceeds the log end");
         check(after.write().version() >= before.write().version(), "VERSION: an outdated mode was applied");
         if (before.write().isMirror() && !after.write().isMirror()) {
@@ -126,7 +126,9 @@ final class MirrorInvariants {
                 after.partition().logStart()
                         <= Math.max(before.partition().logStart(), isMirror ? source.start : requestedStart),
                 "TRIM: records were deleted that their writer has kept");
-        check(isMirror || after.queueMark() == before.queueMark(), "QUEUE: a former link has changed it");
+        check(
+                isMirror || before.queueMark() < 0 || after.queueMark() == before.queueMark(),
+                "QUEUE: a former link has changed it");
         if (position != null && isMirrored(position) && !position.equals(before.position())) {
             check(isMirror, "POSITION: a former link has changed it");
             check(before.position() == null || isMirrored(before.position()), "COMMIT: a link has replaced it");

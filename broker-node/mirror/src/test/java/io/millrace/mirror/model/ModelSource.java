@@ -1,4 +1,4 @@
-package io.millrace.replication.mirror;
+package io.millrace.mirror.model;
 
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchFilter;
@@ -16,6 +16,9 @@ final class ModelSource {
     /** Local producers use the same id. */
     static final long PRODUCER = 7;
 
+    /** This is enough to reach the epoch base of the mirror. */
+    private static final int EPOCH_JUMP = 1_000_000;
+
     private final Random random;
     private final TreeMap<Long, ByteBuffer> batches = new TreeMap<>();
     long start;
@@ -28,15 +31,9 @@ final class ModelSource {
         this.epoch = epoch;
     }
 
-    /** Returns a batch at an offset and epoch. */
-    static ByteBuffer at(long offset, int epoch, ByteBuffer batch) {
-        BatchHeader.writeOffsetAndEpoch(batch, batch.position(), offset, epoch);
-        return batch;
-    }
-
     void grow() {
         end += random.nextInt(5) == 0 ? random.nextInt(3) : 0;
-        epoch += random.nextInt(4) > 0 ? 0 : random.nextInt(20) > 0 ? 1 : MirrorModel.BASE_STEP;
+        epoch += random.nextInt(4) > 0 ? 0 : random.nextInt(20) > 0 ? 1 : EPOCH_JUMP;
         String value = "source " + random.nextLong();
         ByteBuffer batch = switch (random.nextInt(6)) {
             case 0 -> BatchBuilder.marker(PRODUCER, (short) 0, random.nextBoolean(), 1000);
@@ -45,7 +42,7 @@ final class ModelSource {
             case 3 -> BatchFilter.gap(0, random.nextInt(3), 0);
             default -> TestBatches.plain(value, value);
         };
-        batches.put(end, at(end, random.nextInt(10) == 0 ? -1 : epoch, batch));
+        batches.put(end, TestBatches.at(end, random.nextInt(10) == 0 ? -1 : epoch, batch));
         end = header(batch).lastOffset() + 1;
     }
 
