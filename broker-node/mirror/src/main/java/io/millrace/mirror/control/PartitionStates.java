@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
+import io.millrace.common.Faults;
 import io.millrace.internal.v1.MirrorPartitionState;
 import io.millrace.internal.v1.MirrorStatesRequest;
 import io.millrace.internal.v1.MirrorStatesResponse;
@@ -17,6 +18,7 @@ import io.millrace.replication.read.MirrorStatus;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.mirror.MirrorProgress;
+import io.millrace.replication.state.mode.WriteMode;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -111,6 +113,7 @@ public final class PartitionStates {
     }
 
     private MirrorPartitionState state(Shard led, PartitionId id) {
+        requireFinalEnd(led, id);
         MirrorStatus status = led.mirrors().status(id);
         MirrorProgress progress = Objects.requireNonNullElse(live.apply(id), status.progress());
         MirrorPartitionState.Builder state = MirrorPartitionState.newBuilder()
@@ -129,5 +132,19 @@ public final class PartitionStates {
             state.setSourceEnd(progress.sourceEnd()).setSourceSeenMillis(progress.sourceEndMillis());
         }
         return (status.promotionOffset() < 0 ? state : state.setPromotionOffset(status.promotionOffset())).build();
+    }
+
+    /** A failback takes the log end of a read-only topic as final. A deposed leader that has missed the mode may lack records. */
+    private void requireFinalEnd(Shard led, PartitionId id) {
+        Topic topic = replicas.image().topic(id.topic());
+        var stored = led.table().get(id);
+        if (topic != null
+                && stored != null
+                && topic.mode().readOnly()
+                && !topic.isPending()
+                && stored.write().mode() != WriteMode.READ_ONLY
+                && stored.write().version() < topic.mode().version()) {
+            throw Faults.unavailable(topic.resource(), "This replica is out of date. Try again.");
+        }
     }
 }
