@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.error.Fault;
 import io.millrace.v1.ErrorDetail;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,7 +33,12 @@ record Scatter<Q, A, I, R>(
         }
         // The items are indexes, because a request may have equal parts.
         List<Integer> indexes = IntStream.range(0, parts.size()).boxed().toList();
-        return router.byLeader(scope, indexes, i -> forwarding.target(leaders[i]), CallPolicy.ONCE, this::send)
+        // The local parts block the calling thread, so they start last. In a task of their own they would bypass the
+        // turns that connections take on the pool.
+        List<Integer> localLast = indexes.stream()
+                .sorted(Comparator.comparing(i -> leaders[i] == Forwarding.HERE))
+                .toList();
+        return router.byLeader(scope, localLast, i -> forwarding.target(leaders[i]), CallPolicy.ONCE, this::send)
                 .thenApply(results -> response(
                         Lists.transform(indexes, i -> result(parts.get(i), Objects.requireNonNull(results.get(i))))));
     }
@@ -48,7 +54,7 @@ record Scatter<Q, A, I, R>(
                         request,
                         indexes.stream().map(split.parts().apply(request)::get).toList());
         CompletableFuture<A> response = leader.isLocal()
-                ? leader.scope().supply(() -> here.apply(share))
+                ? CompletableFuture.completedFuture(here.apply(share))
                 : forwarding.send(leader, split.method(), share, split.isWrite());
         return response.thenApply(split.results()).thenApply(results -> {
             if (results.size() != indexes.size()) {

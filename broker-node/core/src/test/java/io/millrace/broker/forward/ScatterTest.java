@@ -78,6 +78,21 @@ final class ScatterTest {
     }
 
     @Test
+    void localPartsRunOnTheCallingThreadAfterTheOthersWereSent() throws Exception {
+        Thread caller = Thread.currentThread();
+
+        var response = rig.forwarding.scatter(SplitCalls.LIST_OFFSETS, request(0, 1), rig.deadline(), own -> {
+            assertThat(Thread.currentThread()).isSameAs(caller);
+            assertThat(rig.forwarding.traffic().requests()).isEqualTo(1);
+            return answer(1, own);
+        });
+
+        assertThat(response.get().getAnswersList())
+                .extracting(OffsetAnswer::getOffset)
+                .containsExactly(1L, 2L);
+    }
+
+    @Test
     void allPartsRunForTheClient() throws Exception {
         Context client = Origin.in(Context.ROOT, Caller.anonymous(""), "Bearer example");
 
