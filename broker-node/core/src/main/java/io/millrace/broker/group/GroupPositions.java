@@ -35,10 +35,14 @@ import org.slf4j.LoggerFactory;
 record GroupPositions(ShardCommands commands, PositionCalls calls, Executor executor) {
     private static final Logger LOG = LoggerFactory.getLogger(GroupPositions.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration TIMEOUT_PER_ORDER = Duration.ofMillis(2);
 
     /** Creates positions. Returns at once; {@code made} is called once, from another thread, with the created positions and the faults. */
     void open(UUID group, List<PositionOrder> orders, Consumer<List<PositionStanding>> made) {
-        inBackground(scope -> carryOut(scope, group, orders), made);
+        inBackground(
+                TIMEOUT.plus(TIMEOUT_PER_ORDER.multipliedBy(orders.size())),
+                scope -> carryOut(scope, group, orders),
+                made);
     }
 
     /**
@@ -47,6 +51,7 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
      */
     void lags(UUID group, ClusterImage image, Collection<Integer> shards, Consumer<Map<PartitionId, Long>> known) {
         inBackground(
+                TIMEOUT,
                 scope -> byShard(scope, image, shards, group, false)
                         .thenApply(results -> flatten(ItemResult.succeeded(results))),
                 standings -> known.accept(standings.stream()
@@ -55,11 +60,12 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
     }
 
     private void inBackground(
+            Duration timeout,
             Function<CallScope, CompletableFuture<List<PositionStanding>>> operation,
             Consumer<List<PositionStanding>> then) {
-        CallScope scope = commands.router().scope(executor, TIMEOUT);
-        var unused = operation
-                .apply(scope)
+        CallScope scope = commands.router().scope(executor, timeout);
+        // The first attempt may read the disk, which the coordinator's thread must not wait for.
+        var unused = scope.start(() -> operation.apply(scope.withTimeout(timeout)))
                 .exceptionally(failure -> {
                     LOG.debug("Failed to get the positions of a group: {}", Waiting.faultOf(failure, ""));
                     return List.of();
