@@ -136,19 +136,26 @@ final class RoutedCall<I, T> {
                 }
                 if (isTransient && remainingNanos(item) > 0) {
                     retried.add(item);
-                } else {
-                    results.put(item, last(item, result, isTransient));
                 }
+                results.put(item, last(item, result, isTransient));
             }
             if (retried.isEmpty()) {
                 return CompletableFuture.completedFuture(results);
             }
             return scope.resume(retry.delay(remainingNanos(retried.get(0))))
-                    .thenCompose(isOver -> send(retried, retry.count()))
-                    .thenApply(later -> {
-                        results.putAll(later);
-                        return results;
-                    });
+                    .thenCompose(isOver -> sendAgain(retried, results));
+        }
+
+        /** Replaces the results of some items. An attempt at the deadline could only hide their faults behind a timeout. */
+        private CompletableFuture<Map<I, ItemResult<T>>> sendAgain(List<I> retried, Map<I, ItemResult<T>> results) {
+            if (scope.remainingNanos() <= 0) {
+                return CompletableFuture.completedFuture(results);
+            }
+            retried.forEach(results::remove);
+            return send(retried, retry.count()).thenApply(later -> {
+                results.putAll(later);
+                return results;
+            });
         }
 
         /** @param isAnswered whether the leader has reported the fault for this item alone */

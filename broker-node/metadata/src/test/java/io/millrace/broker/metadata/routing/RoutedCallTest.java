@@ -142,6 +142,19 @@ class RoutedCallTest {
     }
 
     @Test
+    void aRefusalThatLastsUntilTheDeadlineIsReported() {
+        var results = byLeader(
+                CallPolicy.retrying(fault -> fault.code() == ErrorCode.OVERLOADED),
+                (item, broker) -> refused(ErrorCode.OVERLOADED));
+
+        assertThat(results.values())
+                .hasSize(4)
+                .extracting(ItemResult::fault)
+                .extracting("code")
+                .containsOnly(ErrorCode.OVERLOADED);
+    }
+
+    @Test
     void aRouteIsNotRetriedWithNewerMetadata() {
         leaders.gone(2);
         simulation.after(Simulation.SECONDS, () -> move("b", 3));
