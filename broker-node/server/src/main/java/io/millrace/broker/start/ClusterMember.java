@@ -223,7 +223,7 @@ final class ClusterMember implements ClusterRole {
                         membership.silentBrokers(),
                         built.calls()));
         BrokerMetrics.forwarded(host.metrics(), forwarding.traffic());
-        ExecutorService requests = parts.pool("peer-asks", PEER_THREADS);
+        ExecutorService requests = parts.pool("peer-requests", PEER_THREADS);
         PeriodicTasks checks = host.newTasks("cluster checks");
         ActiveMember member = parts.add(
                 "member",
