@@ -32,8 +32,8 @@ public final class BlockingTasks implements AutoCloseable {
     private @Nullable Task running;
     private boolean isClosed;
 
-    /** Unwinds the tasks that still wait at the end. */
-    private static final class Ended extends Error {
+    /** Unwinds the tasks that still wait at the end. It is an error, so that their retry loops do not catch it. */
+    private static final class EndedException extends Error {
         private static final long serialVersionUID = 1L;
     }
 
@@ -119,7 +119,7 @@ public final class BlockingTasks implements AutoCloseable {
                 turn.acquireUninterruptibly();
             }
             if (isClosed) {
-                throw new Ended();
+                throw new EndedException();
             }
         }
 

@@ -42,16 +42,20 @@ public final class SimulatedThread extends AbstractExecutorService implements Sc
 
     @Override
     public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-        return scheduleWithFixedDelay(task, delay, 0, unit);
+        return start(task, delay, 0, unit);
     }
 
     @Override
     public ScheduledFuture<?> scheduleAtFixedRate(Runnable task, long delay, long period, TimeUnit unit) {
-        return scheduleWithFixedDelay(task, delay, period, unit);
+        return start(task, delay, period, unit);
     }
 
     @Override
     public ScheduledFuture<?> scheduleWithFixedDelay(Runnable task, long delay, long period, TimeUnit unit) {
+        return start(task, delay, period, unit);
+    }
+
+    private Timer start(Runnable task, long delay, long period, TimeUnit unit) {
         Timer timer = new Timer(task, unit.toNanos(period));
         timer.start(unit.toNanos(delay));
         return timer;
