@@ -60,12 +60,12 @@ final class Outcomes {
                 ? Fault.unknown(
                         ErrorCode.UNKNOWN_OUTCOME,
                         resource,
-                        "The partition's leader, broker " + broker + ", did not respond: " + why
+                        "The leader, broker " + broker + ", did not respond: " + why
                                 + ". The request may have been applied.")
                 : Fault.of(
                         ErrorCode.SHARD_UNAVAILABLE,
                         resource,
-                        "The partition's leader, broker " + broker + ", is unreachable: " + why + ". Try again.");
+                        "The leader, broker " + broker + ", is unreachable: " + why + ". Try again.");
     }
 
     ErrorDetail of(Fault fault) {
