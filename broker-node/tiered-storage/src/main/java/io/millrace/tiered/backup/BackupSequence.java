@@ -178,10 +178,11 @@ final class BackupSequence {
 
     private Manifest take(int attempts, boolean isFull) {
         for (int attempt = 1; ; attempt++) {
-            Repository repository = ownership.writable();
-            var unused = ownership.checkedManifests(repository, Long.MAX_VALUE);
+            var unused = ownership.checkedManifests(ownership.writable(), Long.MAX_VALUE);
             Map<Integer, BrokerCalls.Leader> leaders = leaders();
             BackupState.Begun begun = begin();
+            // A change of the repository that has timed out may have been applied just before the backup began.
+            Repository repository = ownership.writable();
             List<PackId> vacated = nextVacated();
             ConsistentSnapshot snapshot = ConsistentSnapshot.take(
                     calls,
