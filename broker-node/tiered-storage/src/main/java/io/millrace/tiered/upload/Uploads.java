@@ -1,6 +1,7 @@
 package io.millrace.tiered.upload;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.leader.PeerHandlers;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.topic.TopicConfigs;
@@ -27,10 +28,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -100,7 +99,7 @@ public final class Uploads implements AutoCloseable {
     public void register(PeerHandlers handlers) {
         handlers.register(PeerServiceGrpc.getQueryBackupMethod(), (request, deadline) -> query(request));
         handlers.register(PeerServiceGrpc.getStartBackupMethod(), (request, deadline) -> start(request));
-        handlers.register(PeerServiceGrpc.getAwaitBackupMethod(), (request, deadline) -> await(request));
+        handlers.registerAsync(PeerServiceGrpc.getAwaitBackupMethod(), this::poll);
     }
 
     private QueryBackupResponse query(QueryBackupRequest request) {
@@ -214,7 +213,8 @@ public final class Uploads implements AutoCloseable {
         return report.build();
     }
 
-    private AwaitBackupResponse await(AwaitBackupRequest request) {
+    /** Responds when the uploads have ended, or else after a short time without their reports. */
+    private CompletableFuture<AwaitBackupResponse> poll(AwaitBackupRequest request, CallScope scope) {
         Started awaited;
         synchronized (this) {
             awaited = started;
@@ -223,22 +223,18 @@ public final class Uploads implements AutoCloseable {
             throw Faults.unavailable(
                     Repositories.RESOURCE, "The broker has restarted, or has begun a later backup meanwhile.");
         }
-        try {
-            CompletableFuture.allOf(awaited.reports().toArray(CompletableFuture<?>[]::new))
-                    .get(POLL_NANOS, TimeUnit.NANOSECONDS);
-        } catch (TimeoutException e) {
-            return AwaitBackupResponse.getDefaultInstance();
-        } catch (ExecutionException e) {
-            throw StoreFaults.of(e).asException();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw StoreFaults.stopping();
-        }
-        return AwaitBackupResponse.newBuilder()
-                .setDone(true)
-                .addAllShards(
-                        awaited.reports().stream().map(CompletableFuture::join).toList())
-                .build();
+        CompletableFuture<Boolean> timer = scope.clock().after(POLL_NANOS);
+        var unused = CompletableFuture.allOf(awaited.reports().toArray(CompletableFuture<?>[]::new))
+                .whenComplete((done, failure) -> timer.complete(false));
+        return scope.resume(timer)
+                .thenApply(isExpired -> isExpired
+                        ? AwaitBackupResponse.getDefaultInstance()
+                        : AwaitBackupResponse.newBuilder()
+                                .setDone(true)
+                                .addAllShards(awaited.reports().stream()
+                                        .map(CompletableFuture::join)
+                                        .toList())
+                                .build());
     }
 
     @GuardedBy("this")
