@@ -17,7 +17,7 @@ import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.tiered.gc.OwnLocks;
 import io.millrace.tiered.repository.Repositories;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -101,7 +101,7 @@ public final class RestoreCoordinator implements Controller {
 
     /** @param newestPacks by the number of their repository in the restore point */
     private void lock(RestoreRow restore, RestorePoint point, Map<Integer, Long> newestPacks) {
-        Map<Repository, Long> numbers = new HashMap<>(Map.of(point.repository(), restore.getBackup()));
+        Map<Repository, Long> numbers = new LinkedHashMap<>(Map.of(point.repository(), restore.getBackup()));
         newestPacks.forEach((repository, pack) -> numbers.merge(point.repository(repository), pack, Math::max));
         numbers.forEach((repository, number) -> {
             if (!locks().lockRestored(repository, number, restore, wallMillis.getAsLong())) {

@@ -8,6 +8,8 @@ import io.millrace.tiered.model.BackupModel.Progress;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class BackupModelTest {
     @Seeds(20)
@@ -20,6 +22,12 @@ class BackupModelTest {
     @AlsoNightly
     void collectionsDeleteNothingThatIsNeeded(long seed) {
         var unused = CollectionModel.run(seed);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aRaceDeletesNothingThatIsNeeded(Races.Race race) {
+        var unused = CollectionModel.run(0, race, 0);
     }
 
     @Test
@@ -44,5 +52,6 @@ class BackupModelTest {
         assertThat(runs.stream().mapToInt(Progress::deletedPacks).sum()).isGreaterThan(20);
         assertThat(runs.stream().mapToInt(Progress::failedRequests).sum()).isGreaterThan(100);
         assertThat(runs).anyMatch(Progress::wasFenced).anyMatch(Progress::wasCloneFenced);
+        assertThat(BackupModel.run(0)).isEqualTo(runs.get(0));
     }
 }

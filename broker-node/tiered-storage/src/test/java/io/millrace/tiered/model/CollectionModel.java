@@ -1,39 +1,37 @@
 package io.millrace.tiered.model;
 
-import java.util.Map;
-import java.util.Random;
-import java.util.SplittableRandom;
-import org.jspecify.annotations.Nullable;
+import static io.millrace.testing.Simulation.MILLIS;
+import static io.millrace.testing.Simulation.SECONDS;
+
+import io.millrace.testing.Simulation;
+import java.time.Duration;
 
 /**
- * The {@link BackupModel} without shards, and with the same invariants. A run has many more backups, collections and
- * restores, and so reaches the races between them.
+ * The {@link BackupModel} with one shard and short-lived topics. A run has many more backups, collections and restores.
+ * It begins with one of the {@link Races}, and continues with random actions and faults.
  */
 final class CollectionModel {
-    private static final int STEPS = 1_200;
+    private static final int STEPS = 80;
 
-    private final Random random;
-    private final ModelStore store;
-    private final ShardlessCluster original;
-    private @Nullable ShardlessCluster clone;
+    private CollectionModel() {}
 
     /** What a run has achieved. */
     record Progress(int deletedPacks, long freedBytes, int restores) {}
 
-    private CollectionModel(ModelStore store, Random random) {
-        this.random = random;
-        this.store = store;
-        this.original = new ShardlessCluster(new ModelCluster(store, random), Map.of(), store, random);
+    static Progress run(long seed) {
+        return run(seed, Races.Race.of(seed), STEPS);
     }
 
-    static Progress run(long seed) {
-        Random random = new Random(new SplittableRandom(seed).nextLong());
-        try (ModelStore store = new ModelStore(random)) {
-            CollectionModel model = new CollectionModel(store, random);
-            for (int step = 0; step < STEPS; step++) {
-                model.step();
-            }
-            return new Progress(store.deletedPacks, model.original.freedBytes, model.original.restores.completed);
+    static Progress run(long seed, Races.Race race, int steps) {
+        try (ModelWorld world = new ModelWorld(seed, 2, 1, race.initialFormats(), Duration.ofHours(1))) {
+            world.run(() -> {
+                new Races(world).run(race);
+                world.beginFaults();
+                for (int i = 0; i < steps; i++) {
+                    step(world);
+                }
+            });
+            return new Progress(world.deletedPacks, world.freedBytes, world.restores);
         }
     }
 
@@ -47,33 +45,23 @@ final class CollectionModel {
         }
     }
 
-    private void step() {
-        ShardlessCluster any = clone != null && random.nextBoolean() ? clone : original;
-        int choice = random.nextInt(1_000);
-        if (choice < 120) {
-            any.act();
-        } else if (choice < 123) {
-            store.start(any::free);
-        } else if (choice < 136) {
-            store.completeLateWrite();
-            check();
-        } else if (choice < 138) {
-            store.beginOutage();
-        } else if (choice < 144) {
-            if (clone == null) {
-                clone = original.copy();
-            } else if (!original.cluster.wasFenced()) {
-                store.start(clone.cluster::init);
-            }
+    private static void step(ModelWorld world) {
+        Simulation simulation = world.simulation;
+        Operator operator = new Operator(world);
+        ModelCluster any = world.clone != null && simulation.chance(50) ? world.clone : world.original;
+        int choice = simulation.below(100);
+        if (choice < 89) {
+            operator.act(any);
+        } else if (choice < 94) {
+            operator.free(any);
+        } else if (choice < 95) {
+            world.beginOutage();
+        } else if (world.clone == null) {
+            operator.cloneIfIdle();
+        } else if (!any.rivalry.hasLeft()) {
+            any.leader().init();
         }
-        store.activities.step(this::check);
-    }
-
-    private void check() {
-        original.check();
-        if (clone != null) {
-            clone.check();
-        }
-        original.cluster.history.check();
+        operator.continueRestores();
+        simulation.run(simulation.between(1, simulation.chance(70) ? 8 * SECONDS : 100 * MILLIS));
     }
 }

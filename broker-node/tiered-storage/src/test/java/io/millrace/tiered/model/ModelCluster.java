@@ -1,315 +1,350 @@
 package io.millrace.tiered.model;
 
-import static io.millrace.replication.tier.BlockInvariants.require;
+import static io.millrace.testing.Simulation.SECONDS;
 
-import io.millrace.backup.v1.SnapshotEntry;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.millrace.broker.metadata.backup.BackupState;
-import io.millrace.broker.metadata.backup.BackupState.Begun;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
-import io.millrace.common.Faults;
-import io.millrace.error.ErrorCode;
-import io.millrace.objects.format.Manifest;
+import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.replica.RestoreEntries;
+import io.millrace.broker.metadata.replica.SimulatedMetadata;
+import io.millrace.broker.metadata.replica.TopicEntries;
+import io.millrace.broker.metadata.routing.ItemResult;
+import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.SimulatedNetwork;
+import io.millrace.broker.name.Namespace;
+import io.millrace.error.FaultException;
+import io.millrace.internal.v1.RestoreRow;
 import io.millrace.objects.format.ManifestId;
-import io.millrace.objects.format.ObjectId;
-import io.millrace.objects.format.Repository;
-import io.millrace.objects.format.SnapshotWriter;
+import io.millrace.replication.TestBatches;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.ShardCommand.CreatePartitions;
+import io.millrace.replication.state.ShardCommand.NewPartition;
+import io.millrace.replication.state.row.BlockRows;
+import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.tier.TieringCommand.BlocksChanged;
+import io.millrace.replication.write.SteppedShard;
 import io.millrace.storage.PackId;
-import io.millrace.tiered.gc.CollectionRules;
-import io.millrace.tiered.gc.DeadPacks;
-import io.millrace.tiered.gc.GarbageCollector;
-import io.millrace.tiered.gc.OwnLocks;
-import io.millrace.tiered.model.ModelHistory.Point;
+import io.millrace.storage.PartitionIndex;
+import io.millrace.storage.StorageException;
+import io.millrace.storage.index.ExtentRow;
+import io.millrace.testing.BlockingTasks;
+import io.millrace.testing.Simulation;
+import io.millrace.tiered.backup.StoreRegistration;
 import io.millrace.tiered.repository.Repositories;
-import java.util.HashMap;
-import java.util.HashSet;
+import io.millrace.tiered.restore.Restores;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
-import java.util.Set;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.IntStream;
 
-/**
- * The coordinator of a cluster or of its clone. It runs the real {@link GarbageCollector}, {@link DeadPacks} and
- * {@link OwnLocks} on the real metadata. A method throws if a request fails, or if the metadata refuses a change.
- *
- * <p>Nothing protects a clone that never runs. So the model assumes that the retention lasts until the other cluster has
- * ended one backup, with a restore point or with a lock. Apart from that, clocks may be wrong in any way.
- */
+/** The brokers, the metadata and the shards of one cluster, on a network of their own. Broker N leads shard N. */
 final class ModelCluster {
-    /** The number of the repository that a cluster shares with its clone. */
-    static final int SHARED = 1;
+    final ModelWorld world;
+    final SimulatedNetwork network;
+    final SimulatedMetadata metadata;
+    final List<ModelShard> shards = new ArrayList<>();
+    final List<ModelBroker> brokers = new ArrayList<>();
+    final Rivalry rivalry = new Rivalry(this);
 
-    private static final String CLUSTER_ID = "cluster";
-
-    final ModelHistory history;
+    /** The checks read the store through these, without faults. */
     final Repositories repositories;
-    final OwnLocks locks;
 
-    private final ModelStore store;
-    private final Random random;
-    private final UUID nextRepository;
-    private final Set<Begun> ownBackups = new HashSet<>();
-    private ClusterImage image;
+    private final String name;
+    private final Simulation simulation;
+    private RestoreRow lastRestore;
 
-    /** The metadata as a former leader has it. */
-    private BackupState earlier;
-
-    /** A term runs one cleanup at a time, so each cleanup has a new one. */
-    private int term;
-
-    private int cleanups;
-
-    private @Nullable ModelCluster other;
-
-    /** The last backup that both clusters have in common. */
-    private long lastCommon = Long.MAX_VALUE;
-
-    private boolean hasOwnRestorePoint;
-    private boolean hasIgnoredOther;
-    private boolean hasLocked;
-
-    /** @param followsOther whether the other cluster had a restore point of its own when the backup began */
-    record Backup(int repository, Repository target, long number, long token, boolean followsOther) {}
-
-    ModelCluster(ModelStore store, Random random) {
-        this(store, random, new ModelHistory(store), ClusterImage.EMPTY);
-        change(empty -> empty.raiseFormats(Formats.NEWEST));
-        set(state().writingTo(new UUID(0, 0), 0));
-        earlier = state();
-        ModelStore.persist(() -> repositories.current().create(CLUSTER_ID));
+    private ModelCluster(ModelWorld world, String name, Function<SimulatedNetwork, SimulatedMetadata> open) {
+        this.world = world;
+        this.name = name;
+        simulation = world.simulation;
+        network = new SimulatedNetwork(simulation);
+        metadata = open.apply(network);
+        repositories = new Repositories(world.objects, "memory:", metadata::image);
+        lastRestore = metadata.image().backups().restore();
     }
 
-    private ModelCluster(ModelStore store, Random random, ModelHistory history, ClusterImage first) {
-        this.store = store;
-        this.random = random;
-        this.history = history;
-        this.nextRepository = new UUID(1, random.nextLong());
-        this.image = first;
-        this.earlier = first.backups();
-        this.repositories = new Repositories(store, "", () -> image);
-        this.locks = new OwnLocks(repositories, CLUSTER_ID);
+    static ModelCluster form(ModelWorld world, String name, int brokers, int shards, int formats) {
+        ModelCluster cluster =
+                new ModelCluster(world, name, network -> new SimulatedMetadata(world.simulation, network));
+        cluster.metadata.form(world.newId(), brokers, shards, formats);
+        for (int id = 1; id <= brokers; id++) {
+            new StoreRegistration(id, cluster.metadata.admin(), cluster.repositories).registerOrFail();
+        }
+        IntStream.rangeClosed(1, shards)
+                .forEach(id -> cluster.shards.add(new ModelShard(
+                        cluster,
+                        time -> new SteppedShard(
+                                id,
+                                time,
+                                result -> world.blockChanges +=
+                                        result instanceof BlocksChanged blocks ? blocks.changed() : 0))));
+        cluster.start(brokers);
+        return cluster;
     }
 
-    /** Returns the coordinator of a copy of the data directories. */
+    /** Starts a copy of the data directories. */
     ModelCluster copy() {
-        ModelCluster clone = new ModelCluster(store, random, history, image);
-        other = clone;
-        clone.other = this;
-        lastCommon = state().lastNumber();
-        clone.lastCommon = lastCommon;
-        clone.ownBackups.addAll(ownBackups);
+        ModelCluster clone = new ModelCluster(world, "clone", metadata::copy);
+        shards.forEach(shard -> clone.shards.add(new ModelShard(clone, shard.rig()::copy)));
+        rivalry.begin(clone.rivalry);
+        clone.rivalry.begin(rivalry);
+        clone.start(brokers.size());
         return clone;
     }
 
+    private void start(int count) {
+        metadata.onCommit(image -> committed(image.backups()));
+        IntStream.rangeClosed(1, count).forEach(id -> brokers.add(newBroker(id)));
+        elect(1);
+    }
+
+    private ModelBroker newBroker(int id) {
+        return new ModelBroker(this, id, id <= shards.size() ? shards.get(id - 1) : null);
+    }
+
+    private void committed(BackupState state) {
+        simulation.check(!state.isFenced() || rivalry.hasOtherWritten(), Invariant.FENCED, this);
+        repositories.findCurrent().ifPresent(current -> world.history.keptFrom(current, state.oldestKept()));
+        RestoreRow restore = state.restore();
+        if (!restore.equals(lastRestore)) {
+            lastRestore = restore;
+            String error = restore.getError();
+            simulation.log(this, "restores", restore.getBackup(), restore.getState(), error);
+            simulation.check(
+                    !error.contains(restore.getState() == RestoreRow.State.FAILED ? ModelStore.FAILURE : "Unexpected"),
+                    Invariant.OUTAGE,
+                    error);
+            world.restores += restore.getState() == RestoreRow.State.DONE ? 1 : 0;
+            world.checkSoon();
+        }
+    }
+
     BackupState state() {
-        return image.backups();
+        return metadata.image().backups();
     }
 
-    private void set(BackupState state) {
-        image = image.next().backups(state).build();
+    BlockingTasks tasks() {
+        return network.tasks();
     }
 
-    void change(Function<ClusterImage, ClusterImage.Outcome> command) {
-        image = ((ClusterImage.Outcome.Changed) command.apply(image)).image();
+    ModelBroker broker(int id) {
+        return brokers.get(id - 1);
     }
 
-    boolean wasFenced() {
-        return state().isFenced() || state().current() != SHARED;
+    ModelBroker leader() {
+        return broker(metadata.leader().id());
     }
 
-    /** Whether no other cluster takes this one's repository for its own. */
-    boolean isSoleWriter() {
-        return state().current() != SHARED || other == null || other.hasLocked;
+    ModelShard owner(PartitionId partition) {
+        return shards.get(Partitions.shardOf(metadata.image(), partition) - 1);
     }
 
-    Backup begin() {
-        boolean followsOther = other != null && other.hasOwnRestorePoint;
-        var unused = checkedManifests(state(), Long.MAX_VALUE);
-        Begun begun = new Begun(state().lastNumber() + 1, random.nextLong());
-        earlier = random.nextInt(3) == 0 ? state() : earlier;
-        set(state().begin(begun));
-        ownBackups.add(begun);
-        int current = state().current();
-        return new Backup(
-                current, repositories.current(), begun.number(), begun.token(), followsOther && current == SHARED);
+    void elect(int broker) {
+        metadata.elect(broker);
+        leader().backUpIfDue();
     }
 
-    /** Writes a restore point, in which each topic has one block. */
-    void putManifest(Backup backup, Map<UUID, PackId> packs) {
-        Repository target = backup.target();
-        Map<Integer, String> used = new HashMap<>(Map.of(backup.repository(), target.id()));
-        SnapshotWriter snapshot = new SnapshotWriter(target, () -> new ObjectId(backup.number(), random.nextLong()));
-        packs.forEach((topic, pack) -> {
-            used.put(pack.repository(), repositories.get(pack.repository()).id());
-            snapshot.add(SnapshotEntry.newBuilder()
-                    .setPartition(SnapshotEntry.Partition.newBuilder().setTopicId(IdBytes.of(topic)))
-                    .build());
-            snapshot.add(SnapshotEntry.newBuilder()
-                    .setBlock(SnapshotEntry.Block.newBuilder()
-                            .setLength(1)
-                            .setBatches(1)
-                            .setRecords(1)
-                            .setRepository(pack.repository())
-                            .setPackNumber(pack.backup())
-                            .setPackRandom(pack.random()))
-                    .build());
-        });
-        ManifestId id = new ManifestId(backup.number(), backup.number(), backup.token());
-        Manifest manifest =
-                new Manifest(id, used, List.of(), List.of(new Manifest.ShardSnapshot(1, snapshot.finish(), List.of())));
-        List<String> parts = manifest.parts().stream()
-                .map(part -> target.snapshotKey(part.id()))
-                .toList();
-        Point point = new Point(target, manifest, target.manifestKey(id), parts, packs);
-        store.onArrival(point.key(), () -> arrives(backup, point));
-        target.putManifest(manifest);
+    void electAny() {
+        elect(1 + simulation.below(brokers.size()));
     }
 
-    /** The model assumes that a manifest arrives before the other cluster has forgotten the token of its number. */
-    private boolean arrives(Backup backup, Point point) {
-        boolean competes = backup.repository() == SHARED && backup.number() > lastCommon;
-        if (competes
-                && other != null
-                && !other.wasFenced()
-                && backup.number() < other.state().firstKnownNumber()) {
-            return false;
+    void restartAny() {
+        int id = 1 + simulation.below(brokers.size());
+        simulation.log(broker(id), "restarts");
+        broker(id).member.node().crash();
+        if (id <= shards.size()) {
+            shards.get(id - 1).restart();
         }
-        if (backup.repository() == state().current()) {
-            history.arrived(point);
-        }
-        hasOwnRestorePoint |= competes;
-        hasIgnoredOther |= backup.followsOther();
-        require("TWO_WRITERS", !(hasIgnoredOther && other != null && other.hasIgnoredOther), point.key());
-        return true;
-    }
-
-    /** @param seen the leader's copy of the metadata; that of a former leader lacks the later backups */
-    private List<ManifestId> checkedManifests(BackupState seen, long from) {
-        List<ManifestId> points = repositories
-                .get(seen.current())
-                .manifests(Math.min(from, seen.firstKnownNumber()))
-                .toList();
-        for (ManifestId point : points) {
-            Begun manifest = new Begun(point.number(), point.token());
-            if (seen.isForeign(manifest) && !state().isFenced()) {
-                set(state().fence(seen.current(), manifest));
-                require("FENCED", !state().isFenced() || !ownBackups.contains(manifest), point);
-            }
-        }
-        return points;
-    }
-
-    /** Takes the next step of a fenced cluster: it writes its lock, and later continues in a new repository. */
-    void recover() {
-        if (state().isFenced() && !hasLocked) {
-            locks.lockFenced(repositories.get(SHARED), CollectionRules.fenceLock(state()), 0);
-            hasLocked = true;
-        } else if (random.nextInt(8) == 0) {
-            init();
-        }
-    }
-
-    /** Leaves the shared repository, as {@code backup init} does. No backup begins meanwhile. */
-    void init() {
-        BackupState before = state();
-        endUnless(before.current() == SHARED);
-        Repository shared = repositories.current();
-        repositories.get(nextRepository).create(CLUSTER_ID);
-        locks.lockFormer(shared, CollectionRules.copyLock(before, nextRepository), 0);
-        endUnless(state().lastNumber() == before.lastNumber());
-        set(state().writingTo(nextRepository, SHARED));
-        hasLocked = true;
-        if (before.isFenced()) {
-            shared.delete(shared.lockKey(CollectionRules.fenceLock(before)));
-        }
-    }
-
-    /** Starts to collect the garbage before any restore point. Only sometimes does that depose a running cleanup. */
-    void startCleanup() {
-        if (cleanups == 0 || random.nextInt(5) == 0) {
-            cleanups++;
-            store.start(() -> {
-                ModelStore.succeeds(this::cleanUp);
-                cleanups--;
-            });
-        }
-    }
-
-    private void cleanUp() {
-        if (random.nextInt(8) == 0) {
-            var unused = checkedManifests(earlier, Long.MAX_VALUE);
-        }
-        Leader leader = new Leader();
-        boolean mayPassOther = isSoleWriter() || (other != null && other.hasIgnoredOther);
-        BackupState seen = state();
-        List<ManifestId> points = checkedManifests(seen, seen.oldestKept());
-        long time = Math.min(seen.lastNumber() - random.nextInt(4), mayPassOther ? Long.MAX_VALUE : lastCommon);
-        ManifestId oldest = CollectionRules.oldestKept(points, seen.oldestKept(), time, ManifestId::timeMillis);
-        if (oldest != null) {
-            leader.collect(leader.repository.manifest(oldest));
+        brokers.set(id - 1, newBroker(id));
+        if (metadata.leader().id() == id) {
+            electAny();
         }
     }
 
     /**
-     * Frees a full store, as {@code backup prune} does, and returns the size of the dead packs.
-     *
-     * @param confirmed runs when the dead packs are chosen
+     * Repeats a change at the leader until it succeeds. Unlike the test's direct changes, it has its place in the order
+     * of a snapshot.
      */
-    long free(Predicate<UUID> topicExists, Runnable confirmed) {
-        endUnless(isSoleWriter());
-        Leader leader = new Leader();
-        List<ManifestId> points =
-                leader.repository.manifests(state().oldestKept()).toList();
-        endUnless(!points.isEmpty());
-        Manifest newest = leader.repository.manifest(points.get(points.size() - 1));
-        leader.collect(newest);
-        return new DeadPacks(
-                        leader.repository,
-                        leader.number,
-                        partition -> topicExists.test(partition.topic()) ? 0 : Long.MAX_VALUE,
-                        () -> {})
-                .delete(newest, () -> {
-                    BackupState committed = leader.keepFrom(newest);
-                    confirmed.run();
-                    return committed;
-                });
+    CompletableFuture<Boolean> change(Consumer<MetadataShard> change) {
+        CompletableFuture<Boolean> done = new CompletableFuture<>();
+        attempt(change, done);
+        return done;
     }
 
-    /** A leader of the metadata. It notices the end of its term only when it commits. */
-    private final class Leader {
-        private final int ownTerm = ++term;
-        private final int number = state().current();
-        private final Repository repository = repositories.current();
-        private final boolean knowsOther = other != null;
-        private int listingTerm;
-
-        void collect(Manifest oldest) {
-            store.onLockListing(() -> listingTerm = term);
-            new GarbageCollector(repository, number, () -> {}).collect(oldest, () -> keepFrom(oldest));
-            require("DEPOSED", listingTerm == ownTerm, oldest.id());
-            locks.releaseUnused(state(), oldest, () -> keepFrom(oldest));
+    private void attempt(Consumer<MetadataShard> change, CompletableFuture<Boolean> done) {
+        if (done.isDone()) {
+            return;
         }
+        SimulatedMetadata.Member leader = metadata.leader();
+        simulation.after(10 * SECONDS, () -> attempt(change, done));
+        leader.node().pool().execute(() -> {
+            try {
+                change.accept(leader.metadata());
+                done.complete(true);
+            } catch (FaultException e) {
+                simulation.log(this, e.fault());
+            }
+        });
+    }
 
-        BackupState keepFrom(Manifest oldest) {
-            endUnless(state().current() == number);
-            var unused = checkedManifests(state(), Long.MAX_VALUE);
-            store.delay(false);
-            // A cleanup that began before the copy has not waited for the clone.
-            endUnless(term == ownTerm && knowsOther == (other != null));
-            set(state().keepFrom(oldest.id().number()));
-            history.keptFrom(repository, oldest.id().number());
-            return state();
+    /** Creates a topic. It never becomes ready if a fault loses one of its commands. */
+    CompletableFuture<UUID> createTopic(int partitions) {
+        UUID id = world.newId();
+        var unused = metadata.admin()
+                .topics()
+                .create(List.of(new ClusterImage.NewTopic(
+                        id,
+                        Namespace.DEFAULT,
+                        "t" + id,
+                        partitions,
+                        brokers.size(),
+                        Placement.CLIENT,
+                        Map.of(),
+                        Map.of(),
+                        List.of(),
+                        null)))
+                .get(0)
+                .get();
+        Topic topic = Objects.requireNonNull(metadata.image().topic(id));
+        return CompletableFuture.allOf(IntStream.range(0, partitions)
+                        .mapToObj(number -> new PartitionId(id, number))
+                        .map(partition -> owner(partition)
+                                .shard()
+                                .execute(new CreatePartitions(List.of(new NewPartition(partition, 0, 0))), 0))
+                        .toArray(CompletableFuture<?>[]::new))
+                .thenCompose(created ->
+                        change(leader -> leader.topics().ready(List.of(topic)).forEach(ItemResult::get)))
+                .thenApply(ready -> id);
+    }
+
+    /** Creates a topic with one record. */
+    @CanIgnoreReturnValue
+    CompletableFuture<?> addTopic() {
+        return createTopic(1)
+                .thenApply(id -> new PartitionId(id, 0))
+                .thenCompose(partition -> owner(partition).shard().append(partition, TestBatches.keyed("k", ""), 0));
+    }
+
+    List<Topic> topics(Topic.State state) {
+        return metadata.image().topics().all().stream()
+                .filter(topic -> topic.state() == state)
+                .sorted(Comparator.comparing(Topic::id))
+                .toList();
+    }
+
+    /** Deletes some live topics, and the remains of failed restores. */
+    void deleteTopics(Predicate<Topic> isDeleted) {
+        TopicEntries entries = metadata.admin().topics();
+        entries.delete(topics(Topic.State.LIVE).stream().filter(isDeleted).toList())
+                .forEach(ItemResult::get);
+        entries.gone(topics(Topic.State.DELETING)).forEach(ItemResult::get);
+        for (ModelShard shard : shards) {
+            shard.shard()
+                    .table()
+                    .all()
+                    .map(partition -> partition.id().topic())
+                    .filter(topic -> metadata.image().topic(topic) == null)
+                    .distinct()
+                    .sorted()
+                    .forEach(topic -> shard.send(new ShardCommand.DropPartitions(topic)));
         }
     }
 
-    static void endUnless(boolean continues) {
-        if (!continues) {
-            throw Faults.failed(ErrorCode.FENCED, "backup", "The work has ended.");
+    boolean isRestoring() {
+        return state().restore().getState() == RestoreRow.State.RUNNING;
+    }
+
+    /** Records the request to restore any topic of a restore point under a new name. */
+    void beginRestore(ModelHistory.Point point) {
+        UUID id = world.newId();
+        ManifestId manifest = point.manifest().id();
+        RestoreRow restore = RestoreRow.newBuilder()
+                .setId(IdBytes.of(id))
+                .setRepository(IdBytes.of(UUID.fromString(point.repository().id())))
+                .setBackup(manifest.number())
+                .setTimeMillis(manifest.timeMillis())
+                .setToken(manifest.token())
+                .setTopic(RestoreRow.OneTopic.newBuilder()
+                        .setSource(simulation
+                                .oneOf(point.sections())
+                                .topic()
+                                .qualifiedName()
+                                .key())
+                        .setTarget(Namespace.DEFAULT.qualify("t" + id).key()))
+                .build();
+        new RestoreEntries(metadata.admin(), restore.getId())
+                .begin(
+                        restore,
+                        point.manifest().repositories().values().stream()
+                                .map(UUID::fromString)
+                                .toList());
+    }
+
+    void cancelRestore() {
+        new Restores(metadata.admin(), repositories, world.ids).cancel();
+    }
+
+    /** Deletes all topics, and then the cluster's locks, as an operator does who no longer needs a restored cluster. */
+    void clear() {
+        deleteTopics(topic -> true);
+        String id = String.valueOf(metadata.image().clusterId());
+        state().repositories().stream()
+                .map(repositories::get)
+                .forEach(repository -> repository.locks().stream()
+                        .filter(lock -> lock.clusterId().equals(id))
+                        .forEach(lock -> repository.delete(repository.lockKey(lock.id()))));
+    }
+
+    private String packKey(ExtentRow block) {
+        PackId pack = block.location().pack();
+        return repositories.get(pack.repository()).packKey(Repositories.objectId(pack));
+    }
+
+    boolean isStored(ExtentRow block) {
+        return world.objects.has(packKey(block));
+    }
+
+    ByteBuffer bytes(ExtentRow block) {
+        if (!isStored(block)) {
+            throw new StorageException(StorageException.Kind.CORRUPT, "the pack does not exist");
         }
+        return ByteBuffer.wrap(
+                world.objects.get(packKey(block), block.location().position(), block.length()));
+    }
+
+    /** Checks that the store has the blocks of all live topics. */
+    void checkPacks(Invariant invariant) {
+        for (ModelShard shard : shards) {
+            try (PartitionIndex.View view = shard.rig().index.view()) {
+                for (Partition partition : PartitionRow.all(view)) {
+                    Topic topic = metadata.image().topic(partition.id().topic());
+                    if (topic != null && topic.state() == Topic.State.LIVE) {
+                        BlockRows.all(view, partition).stream()
+                                .map(this::packKey)
+                                .forEach(key ->
+                                        simulation.check(world.objects.has(key), invariant, key, "of the", this));
+                    }
+                }
+            }
+        }
+    }
+
+    @Override
+    public String toString() {
+        return name;
     }
 }

@@ -1,91 +1,144 @@
 package io.millrace.tiered.model;
 
-import static io.millrace.replication.tier.BlockInvariants.require;
-
+import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.snapshot.MetadataSnapshot;
 import io.millrace.objects.format.Manifest;
+import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
+import io.millrace.replication.state.snapshot.BlockEntries;
+import io.millrace.replication.state.snapshot.SnapshotMerge;
 import io.millrace.storage.PackId;
+import io.millrace.storage.index.ExtentRow;
+import io.millrace.testing.Simulation;
+import io.millrace.tiered.repository.Repositories;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.UUID;
+import java.util.function.Consumer;
 
-/** What the model knows about the restore points of all clusters, without a request to the store. */
+/** The restore points of all clusters that must stay complete while their manifests exist. */
 final class ModelHistory {
-    /** How many cleanups are freeing a full store. They delete no manifest that would warn a new restore. */
-    int freeings;
-
-    private final ModelStore store;
+    private final Simulation simulation;
+    private final MemoryStore objects;
     private final List<Point> points = new ArrayList<>();
-    private int checkedDeletions;
 
     /** The highest restore point that any cluster has made its oldest. */
     private final Map<Repository, Long> oldestKept = new HashMap<>();
 
-    /** The packs that the cluster did not use when it freed a full store. */
-    private final Set<PackId> abandoned = new HashSet<>();
+    /** The packs that were deleted to free a full store. Restore points may lose them. */
+    private final Set<String> abandoned = new HashSet<>();
+
+    private Consumer<Point> listener = point -> {};
 
     /**
-     * A restore point.
-     *
-     * @param key of its manifest
-     * @param parts the keys of its snapshots
-     * @param packs by topic
+     * @param sections the partitions of the live topics, from the shards that own them
+     * @param keys of the snapshot parts and packs that a restore needs
      */
-    record Point(Repository repository, Manifest manifest, String key, List<String> parts, Map<UUID, PackId> packs) {
-        long number() {
-            return manifest.id().number();
-        }
+    record Point(
+            ModelCluster writer, Repository repository, Manifest manifest, List<Section> sections, Set<String> keys) {}
+
+    record Section(Topic topic, SnapshotEntry.Partition partition, List<ExtentRow> blocks) {}
+
+    ModelHistory(Simulation simulation, MemoryStore objects) {
+        this.simulation = simulation;
+        this.objects = objects;
     }
 
-    ModelHistory(ModelStore store) {
-        this.store = store;
+    void onArrival(Consumer<Point> next) {
+        listener = next;
     }
 
     /** Nothing protects a manifest that arrives after a collection has passed it. */
-    void arrived(Point point) {
-        if (point.number() >= oldestKept.getOrDefault(point.repository(), 0L)) {
-            points.add(point);
-            checkedDeletions = -1;
+    void arrived(ModelCluster writer, Repository repository, ManifestId id) {
+        if (id.number() < oldestKept.getOrDefault(repository, 0L)) {
+            return;
         }
+        Point point = new Point(writer, repository, repository.manifest(id), new ArrayList<>(), new LinkedHashSet<>());
+        point.manifest().parts().forEach(part -> point.keys().add(repository.snapshotKey(part.id())));
+        if (isComplete(point)) {
+            ClusterImage image = MetadataSnapshot.read(
+                    repository.readSnapshot(point.manifest().metadata(), SnapshotEntry.parser()));
+            point.manifest().shards().forEach(shard -> read(point, image, shard));
+        }
+        points.add(point);
+        check();
+        if (isComplete(point)) {
+            listener.accept(point);
+        }
+    }
+
+    private void read(Point point, ClusterImage image, Manifest.ShardSnapshot shard) {
+        List<SnapshotEntry> entries = new ArrayList<>();
+        SnapshotMerge.merge(
+                point.repository().readSnapshot(shard.full(), SnapshotEntry.parser()),
+                point.repository().readSnapshot(shard.differential(), SnapshotEntry.parser()),
+                entries::add);
+        Section section = null;
+        for (SnapshotEntry entry : entries) {
+            if (entry.hasPartition()) {
+                Topic topic = image.topic(IdBytes.id(entry.getPartition().getTopicId()));
+                section = null;
+                if (topic != null
+                        && topic.state() == Topic.State.LIVE
+                        && topic.partitions()
+                                        .get(entry.getPartition().getNumber())
+                                        .shard()
+                                == shard.shard()) {
+                    section = new Section(topic, entry.getPartition(), new ArrayList<>());
+                    point.sections().add(section);
+                }
+            } else if (entry.hasBlock() && section != null) {
+                PackId pack = BlockEntries.pack(entry.getBlock());
+                String repository =
+                        Objects.requireNonNull(point.manifest().repositories().get(pack.repository()));
+                section.blocks().add(BlockEntries.row(0, entry.getBlock()));
+                point.keys().add(new Repository(objects, repository).packKey(Repositories.objectId(pack)));
+            }
+        }
+    }
+
+    private boolean isComplete(Point point) {
+        return point.keys().stream().allMatch(objects::has);
     }
 
     void keptFrom(Repository repository, long number) {
         oldestKept.merge(repository, number, Math::max);
     }
 
-    /** Notes that restore points may lose all packs of a repository but the used ones. */
-    void abandon(int repository, Collection<PackId> used) {
-        store.packs.packs.keySet().stream()
-                .filter(pack -> pack.repository() == repository && !used.contains(pack))
-                .forEach(abandoned::add);
+    void abandon(String pack) {
+        abandoned.add(pack);
     }
 
-    /** Returns the restore points whose manifests exist. */
-    List<Point> points() {
-        points.removeIf(point -> !store.has(point.key()));
-        return points;
-    }
-
-    /** Returns the packs that a restore point must have. */
-    List<PackId> promised(Point point) {
-        return point.packs().values().stream()
-                .filter(pack -> !abandoned.contains(pack))
+    /** Returns the restore points of a repository from which a topic can be restored, oldest first. */
+    List<Point> restorable(Repository repository) {
+        return points.stream()
+                .filter(point -> point.repository().equals(repository)
+                        && !point.sections().isEmpty()
+                        && Collections.disjoint(abandoned, point.keys()))
                 .toList();
     }
 
     void check() {
-        if (checkedDeletions == store.deletions) {
-            return;
-        }
-        checkedDeletions = store.deletions;
-        for (Point point : points()) {
-            store.requireStored("DELETED", promised(point));
-            point.parts().forEach(part -> require("DELETED", store.has(part), part));
+        points.removeIf(point ->
+                !objects.has(point.repository().manifestKey(point.manifest().id())));
+        for (Point point : points) {
+            for (String key : point.keys()) {
+                simulation.check(
+                        objects.has(key) || abandoned.contains(key),
+                        Invariant.DELETED,
+                        key,
+                        "of restore point",
+                        point.manifest().id());
+            }
         }
     }
 }

@@ -1,257 +1,166 @@
 package io.millrace.tiered.model;
 
-import static io.millrace.replication.tier.BlockInvariants.require;
+import static io.millrace.testing.Simulation.MILLIS;
+import static io.millrace.testing.Simulation.SECONDS;
 
-import io.millrace.error.ErrorCode;
-import io.millrace.error.FaultException;
+import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
-import io.millrace.objects.store.ObjectStore;
 import io.millrace.objects.store.ObjectStoreException;
-import io.millrace.replication.extent.BlockSource;
-import io.millrace.replication.tier.MemoryPacks;
-import io.millrace.storage.PackId;
-import io.millrace.tiered.repository.Repositories;
+import io.millrace.testing.Simulation;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.OptionalLong;
-import java.util.Random;
-import java.util.TreeMap;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
- * An object store in memory. Any request can fail, and that of an activity can wait for others. A write that has failed
+ * One broker's client of the object store. Any request can fail, or wait while other tasks run. A write that has failed
  * takes effect at once, later or never.
  */
-final class ModelStore implements ObjectStore {
-    final Interleaving activities = new Interleaving();
+final class ModelStore extends MemoryStore {
+    static final String FAILURE = "The request has failed";
 
-    /** The stored packs, as shards read them. */
-    final MemoryPacks packs = new MemoryPacks();
+    /** Whether the store refuses the writes of backups until this broker deletes a dead pack. */
+    boolean isFull;
 
-    int failedRequests;
-    int deletedPacks;
-    int deletions;
+    private final ModelWorld world;
+    private final Simulation simulation;
+    private final ModelCluster cluster;
+    private final ModelBroker broker;
+    private @Nullable Hold hold;
+    private boolean hasListedLocksAfterTerm;
 
-    private final Random random;
-    private final int failingPerMille;
-    private final NavigableMap<String, byte[]> objects = new TreeMap<>();
-    private final Map<String, PackId> packIds = new HashMap<>();
-    private final Map<String, BooleanSupplier> arrivals = new HashMap<>();
-    private final Map<Thread, Runnable> lockListeners = new HashMap<>();
-    private final List<Runnable> lateWrites = new ArrayList<>();
+    /** Stops the first request that matches, such as {@code PUT locks}. */
+    record Hold(Predicate<String> matches, CompletableFuture<Boolean> reached, CompletableFuture<Boolean> released) {}
 
-    /** The number of requests that the present outage still affects. */
-    private int outageRequests;
-
-    /** The checks of the model read blocks too, and must not fail. */
-    private boolean isAttempting;
-
-    ModelStore(Random random) {
-        this.random = random;
-        this.failingPerMille = random.nextInt(30);
+    ModelStore(ModelCluster cluster, ModelBroker broker) {
+        super(cluster.world.objects);
+        this.world = cluster.world;
+        this.simulation = world.simulation;
+        this.cluster = cluster;
+        this.broker = broker;
     }
 
-    void beginOutage() {
-        outageRequests = random.nextInt(10);
-    }
-
-    /** Runs work of the model's own thread, whose reads of blocks can fail too. See {@link #succeeds}. */
-    boolean attempt(Runnable work) {
-        isAttempting = true;
-        try {
-            return succeeds(work);
-        } finally {
-            isAttempting = false;
-        }
-    }
-
-    /** Starts an activity, which ends at its first failure. */
-    void start(Runnable work) {
-        activities.start(() -> succeeds(work));
-    }
-
-    /** Returns false if a request has failed, an object was collected meanwhile, or the metadata has refused a change. */
-    static boolean succeeds(Runnable work) {
-        try {
-            work.run();
-            return true;
-        } catch (ObjectStoreException e) {
-            require(
-                    "OUTAGE",
-                    e.kind() == ObjectStoreException.Kind.UNAVAILABLE || e.kind() == ObjectStoreException.Kind.MISSING,
-                    e);
-            return false;
-        } catch (FaultException e) {
-            ErrorCode code = e.fault().code();
-            require("OUTAGE", code == ErrorCode.SHARD_UNAVAILABLE || code == ErrorCode.FENCED, e.fault());
-            return false;
-        }
-    }
-
-    /** Repeats work until it succeeds. */
-    static void persist(Runnable work) {
-        boolean isDone = false;
-        while (!isDone) {
-            isDone = succeeds(work);
-        }
-    }
-
-    /** Returns the source for one read of a block. */
-    BlockSource blocks() {
-        return isAttempting && fails() ? BlockSource.NONE : packs;
-    }
-
-    void putPack(Repository repository, MemoryPacks.Pack pack) {
-        String key = repository.packKey(Repositories.objectId(pack.id()));
-        packIds.put(key, pack.id());
-        write(key, () -> {
-            packs.put(pack);
-            objects.put(key, Arrays.copyOf(pack.bytes().array(), pack.bytes().limit()));
-        });
-    }
-
-    /** Calls a listener when a PUT is about to take effect. The object is lost if it returns false. */
-    void onArrival(String key, BooleanSupplier listener) {
-        arrivals.put(key, listener);
-    }
-
-    /** Calls a listener whenever the calling thread has listed locks. */
-    void onLockListing(Runnable listener) {
-        lockListeners.put(Thread.currentThread(), listener);
-    }
-
-    void completeLateWrite() {
-        if (!lateWrites.isEmpty()) {
-            lateWrites.remove(random.nextInt(lateWrites.size())).run();
-        }
-    }
-
-    /** Sends no request. */
-    boolean has(String key) {
-        return objects.containsKey(key);
-    }
-
-    void requireStored(String invariant, Collection<PackId> named) {
-        named.forEach(pack -> require(invariant, packs.packs.containsKey(pack), pack));
+    Hold hold(Predicate<String> matches) {
+        hold = new Hold(matches, new CompletableFuture<>(), new CompletableFuture<>());
+        return hold;
     }
 
     @Override
     public void put(String key, ByteBuffer bytes) {
-        byte[] copy = new byte[bytes.remaining()];
-        bytes.duplicate().get(copy);
-        write(key, () -> {
-            if (arrivals.getOrDefault(key, () -> true).getAsBoolean()) {
-                objects.put(key, copy);
+        delay("PUT", key);
+        if (isFull && !key.contains("/locks/") && !key.endsWith(".notice")) {
+            throw new ObjectStoreException(ObjectStoreException.Kind.FULL, "The store is full");
+        }
+        boolean followsOther = broker.backupFollowsOther;
+        write(() -> {
+            ManifestId point = key.contains("/manifests/")
+                    ? ManifestId.parse(key.substring(key.lastIndexOf('/') + 1, key.lastIndexOf('.')))
+                            .orElseThrow()
+                    : null;
+            Repository repository = new Repository(world.objects, key.substring(0, key.indexOf('/')));
+            if (point == null || cluster.rivalry.admits(repository, point, followsOther)) {
+                super.put(key, bytes);
+                if (point != null && key.endsWith(".json") && cluster.repositories.isCurrent(repository)) {
+                    world.history.arrived(cluster, repository, point);
+                }
             }
         });
     }
 
     @Override
     public byte[] get(String key, int maxBytes) {
-        read(key);
-        byte[] bytes = objects.get(key);
-        if (bytes == null) {
-            throw ObjectStoreException.missing(key);
-        }
-        return bytes;
-    }
-
-    @Override
-    public byte[] get(String key, long position, int length) {
-        return Arrays.copyOfRange(get(key, Integer.MAX_VALUE), (int) position, (int) position + length);
+        read("GET", key);
+        return super.get(key, maxBytes);
     }
 
     @Override
     public OptionalLong head(String key) {
-        read(key);
-        byte[] bytes = objects.get(key);
-        return bytes == null ? OptionalLong.empty() : OptionalLong.of(bytes.length);
+        read("HEAD", key);
+        return super.head(key);
     }
 
     @Override
     public List<Entry> page(String folder, String after) {
-        read(folder);
-        if (folder.endsWith("/locks")) {
-            lockListeners.getOrDefault(Thread.currentThread(), () -> {}).run();
+        read("LIST", folder);
+        if (folder.endsWith("/locks") && broker.cleanupThread.isCurrent()) {
+            if (!cluster.rivalry.mayCollect()) {
+                throw failure();
+            }
+            hasListedLocksAfterTerm = cluster.leader() != broker;
         }
-        return objects.tailMap(after.isEmpty() ? folder : after, false).entrySet().stream()
-                .takeWhile(object -> object.getKey().startsWith(folder))
-                .limit(PAGE_SIZE)
-                .map(object -> new Entry(object.getKey(), object.getValue().length))
-                .toList();
-    }
-
-    @Override
-    public List<String> folders() {
-        read("");
-        return objects.keySet().stream()
-                .map(key -> key.split("/")[0])
-                .distinct()
-                .toList();
+        return super.page(folder, after);
     }
 
     @Override
     public void delete(String key) {
-        write(key, () -> {
-            objects.remove(key);
-            deletions++;
-            deletedPacks += packs.packs.remove(packIds.get(key)) == null ? 0 : 1;
+        delay("DELETE", key);
+        boolean isPack = key.endsWith(".pack");
+        simulation.check(!(isPack && hasListedLocksAfterTerm), Invariant.DEPOSED, key);
+        if (isPack && broker.isFreeing && isCalledBy("DeadPacks")) {
+            world.history.abandon(key);
+            world.freedBytes += super.head(key).orElse(0);
+            isFull = false;
+        }
+        write(() -> {
+            world.deletedPacks += isPack && has(key) ? 1 : 0;
+            super.delete(key);
+            world.checkSoon();
         });
     }
 
-    @Override
-    public List<String> warnings() {
-        return List.of();
-    }
-
-    @Override
-    public void close() {
-        activities.close();
-    }
-
     /** Sometimes lets others act before a request. Those that races depend on wait more often. */
-    void delay(boolean isContended) {
-        if (random.nextInt(isContended ? 4 : 24) == 0) {
-            activities.pause(random.nextInt(random.nextInt(4) == 0 ? 200 : 20));
+    private void delay(String method, String key) {
+        String request = method + " " + key.split("/")[1];
+        boolean isContended = switch (request) {
+            case "LIST locks", "PUT locks", "DELETE locks", "PUT manifests", "DELETE manifests", "PUT packs" -> true;
+            default -> false;
+        };
+        Hold held = hold;
+        if (held != null && held.matches().test(request)) {
+            hold = null;
+            held.reached().complete(true);
+            cluster.tasks().await(held.released());
+        } else if (world.hasFaults() && simulation.chance(isContended ? 20 : 2) && !holdsSharedMonitor()) {
+            cluster.tasks().pause(simulation.between(1, simulation.chance(20) ? 15 * SECONDS : 100 * MILLIS));
         }
+        simulation.log(broker, method, key);
     }
 
-    private void read(String key) {
-        delay(key.endsWith("/locks"));
-        if (fails()) {
+    /** The threads of backups and cleanups both enter this monitor, and a simulated task must not wait in it. */
+    private static boolean holdsSharedMonitor() {
+        return isCalledBy("DependencyCheck");
+    }
+
+    private static boolean isCalledBy(String type) {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(type)));
+    }
+
+    private void read(String method, String key) {
+        delay(method, key);
+        if (world.requestFails()) {
             throw failure();
         }
     }
 
-    private void write(String key, Runnable effect) {
-        delay(key.endsWith(".json"));
-        if (!fails()) {
+    private void write(Runnable effect) {
+        if (!world.requestFails()) {
             effect.run();
             return;
         }
-        int outcome = random.nextInt(3);
+        int outcome = simulation.below(3);
         if (outcome == 0) {
             effect.run();
         } else if (outcome == 1) {
-            lateWrites.add(effect);
+            simulation.after(simulation.between(1, 30 * SECONDS), effect);
         }
         throw failure();
     }
 
-    private boolean fails() {
-        boolean fails = outageRequests > 0 || random.nextInt(1_000) < failingPerMille;
-        outageRequests = Math.max(0, outageRequests - 1);
-        failedRequests += fails ? 1 : 0;
-        return fails;
-    }
-
-    private static ObjectStoreException failure() {
-        return new ObjectStoreException(ObjectStoreException.Kind.UNAVAILABLE, "The request has failed");
+    private ObjectStoreException failure() {
+        simulation.log(broker, FAILURE);
+        return new ObjectStoreException(ObjectStoreException.Kind.UNAVAILABLE, FAILURE);
     }
 }

@@ -47,7 +47,7 @@ public final class SteppedShard {
     public final MemoryPartitionIndex index;
     public final Shard shard;
     private final List<ByteBuffer> payloads;
-    private final ManualTime time;
+    private final Time time;
     private final WriteQueue queue;
     private final Deque<InFlight> inFlight = new ArrayDeque<>();
     private final AppliedReads applied;
@@ -55,6 +55,7 @@ public final class SteppedShard {
     private final ShardClock clock;
     private final Consumer<CommandResult> results;
     private Runnable afterEntry = () -> {};
+    private Consumer<WriteRequest> afterSubmit = request -> {};
     private long term = 1;
     private boolean isImmediate;
     private boolean hasSteppedDown;
@@ -63,25 +64,34 @@ public final class SteppedShard {
 
     /** @param results receives the result of each applied command, also if its caller does not */
     public SteppedShard(int id, ManualTime time, Consumer<CommandResult> results) {
+        this(id, Time.of(time, time), results);
+    }
+
+    public SteppedShard(int id, Time time, Consumer<CommandResult> results) {
         this(id, time, results, new MemoryPartitionIndex(), new ArrayList<>());
     }
 
     private SteppedShard(
-            int id,
-            ManualTime time,
-            Consumer<CommandResult> results,
-            MemoryPartitionIndex index,
-            List<ByteBuffer> payloads) {
+            int id, Time time, Consumer<CommandResult> results, MemoryPartitionIndex index, List<ByteBuffer> payloads) {
         this.time = time;
-        this.results = results;
-        this.index = index;
         this.payloads = payloads;
-        queue = new WriteQueue(Long.MAX_VALUE, Integer.MAX_VALUE, time);
-        shard = new Shard(id, log(), index, ShardConfig.DEFAULT, Time.of(time, time), time, ShardListener.NONE);
+        this.index = index;
+        this.results = results;
+        queue = new WriteQueue(Long.MAX_VALUE, Integer.MAX_VALUE, time::nanos);
+        shard = new Shard(id, log(), index, ShardConfig.DEFAULT, time, time::nanos, ShardListener.NONE);
         applied = new AppliedReads(shard.table(), index);
         assembler = new EntryAssembler(ShardConfig.DEFAULT, applied, applied::rows);
-        clock = new ShardClock(0, time.millis() * 1_000, time);
+        clock = new ShardClock(0, time.millis() * 1_000, time::nanos);
         shard.start(clock, this::submit, assembler.attachments());
+    }
+
+    /** Returns another shard with the applied entries, as after a restart or a copy of the data directory. */
+    public SteppedShard copy(Time itsTime) {
+        index.flush();
+        SteppedShard copy = new SteppedShard(shard.id(), itsTime, results, index.crashed(), new ArrayList<>(payloads));
+        copy.term = term + 1;
+        copy.clock.heard(clock.now());
+        return copy;
     }
 
     private ShardLog log() {
@@ -115,6 +125,12 @@ public final class SteppedShard {
         if (isImmediate) {
             drain();
         }
+        afterSubmit.accept(request);
+    }
+
+    /** Calls a listener with each request, on the thread that has submitted it. */
+    public void afterSubmit(Consumer<WriteRequest> listener) {
+        afterSubmit = listener;
     }
 
     /** Runs a task that waits for its writes. */
@@ -133,10 +149,15 @@ public final class SteppedShard {
     }
 
     public void drain() {
-        while (hasNext() || !inFlight.isEmpty()) {
+        while (hasWork()) {
             propose();
             apply();
         }
+    }
+
+    /** Whether an entry can be proposed or applied now. */
+    public boolean hasWork() {
+        return hasNext() || !inFlight.isEmpty();
     }
 
     private boolean hasNext() {

@@ -77,10 +77,14 @@ public final class SimulatedMetadata {
 
     /** Forms a cluster with the newest formats. Brokers and data shards are numbered from 1. */
     public void form(int brokers, int dataShards) {
+        form(new UUID(1, 1), brokers, dataShards, Formats.NEWEST);
+    }
+
+    public void form(UUID clusterId, int brokers, int dataShards, int formats) {
         List<Integer> ids = IntStream.rangeClosed(1, brokers).boxed().toList();
         BrokerEntries changes = admin().brokers();
         changes.form(
-                new UUID(1, 1),
+                clusterId,
                 IntStream.rangeClosed(0, dataShards)
                         .mapToObj(id ->
                                 new ShardEntry(id, id == 0 ? ShardEntry.Kind.METADATA : ShardEntry.Kind.DATA, ids))
@@ -88,7 +92,7 @@ public final class SimulatedMetadata {
         for (int id : ids) {
             changes.register(BrokerEntry.of(id, 1, "", "b" + id, 1, new Peer(id, 1, "b" + id, 2, 3, 4)));
         }
-        changes.raiseFormats(Formats.NEWEST);
+        changes.raiseFormats(formats);
     }
 
     /** Returns the committed image. */
@@ -111,6 +115,11 @@ public final class SimulatedMetadata {
     /** Sets the probability that a commit or a broker's view stalls for seconds. */
     public void setFaultPercent(int percent) {
         faultPercent = percent;
+    }
+
+    /** Holds back the next proposals of the leader. */
+    public void stallCommits(long nanos) {
+        leader().log.replication.pause(nanos);
     }
 
     /** Starts the process of a broker as a follower, and crashes its previous one. */
