@@ -39,13 +39,7 @@ record ClientRequests(Simulation simulation, ModelCluster cluster) {
         return retried(shard, RETRIES, fault -> fault.effect() == Effect.NOT_WRITTEN, request);
     }
 
-    /** Sends a request that arrives only after its client has timed out. */
-    <T> CompletableFuture<T> late(int shard, Request<T> request) {
-        deliver(shard, cluster.stallNanos(100), request, new CompletableFuture<>());
-        return CompletableFuture.failedFuture(timeout());
-    }
-
-    private static FaultException timeout() {
+    static FaultException timeout() {
         return Faults.unknown(ErrorCode.UNKNOWN_OUTCOME, "", "The request timed out.");
     }
 

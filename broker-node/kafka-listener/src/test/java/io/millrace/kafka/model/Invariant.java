@@ -14,6 +14,10 @@ enum Invariant {
     STABLE,
     /** An offset of a group never replaces one that arrived later. */
     ORDER,
+    /** A stable fetch returns no offset below one that was committed before it began. */
+    FETCH,
+    /** A commit of offsets fails if its member was replaced before they were written. */
+    ZOMBIE,
     /** The output has each input below the group's offset once, in order. */
     ONCE,
     /** The output has each acked message once. */

@@ -5,6 +5,7 @@ import static io.millrace.kafka.model.ModelTopic.OUTPUT;
 import static io.millrace.kafka.model.ModelTopic.SCRATCH;
 
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.produce.AppendOrder;
 import io.millrace.broker.produce.Appends;
@@ -33,6 +34,9 @@ final class ModelCopier {
     private final boolean bumpsEpoch;
     private final Map<ModelTopic, Integer> sequences = new EnumMap<>(ModelTopic.class);
     private ProducerEpoch producer = ProducerEpoch.NONE;
+
+    /** EndTxn requests that have timed out, and arrive after the end of the next transaction. */
+    private final List<ClientRequests.Request<ProducerEpoch>> lateEnds = new ArrayList<>();
 
     /** An open transaction. Its number is the one that the connection supplies to EndTxn. */
     private record Begun(ProducerEpoch producer, String name, long number) {}
@@ -145,8 +149,18 @@ final class ModelCopier {
                     model.checker.reported(begun.name(), commits);
                     return next;
                 });
-        return model.simulation.chance(8)
-                ? model.requests.late(home, request)
-                : model.requests.idempotent(home, model.simulation.chance(50) ? 0 : 5, request);
+        if (model.simulation.chance(12)) {
+            lateEnds.add(request);
+            return CompletableFuture.failedFuture(ClientRequests.timeout());
+        }
+        return model.requests
+                .idempotent(home, model.simulation.chance(50) ? 0 : 5, request)
+                .thenCompose(next -> deliverLateEnds().thenApply(answers -> next));
+    }
+
+    private CompletableFuture<?> deliverLateEnds() {
+        var answers = Steps.each(lateEnds, late -> model.requests.idempotent(home, 0, late));
+        lateEnds.clear();
+        return answers;
     }
 }

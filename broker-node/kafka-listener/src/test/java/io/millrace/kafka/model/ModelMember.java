@@ -68,6 +68,7 @@ record ModelMember(TransactionModel model, String group, String id, int generati
     }
 
     CompletableFuture<Long> fetchOffset() {
+        long committed = model.checker.offset(ModelGroup.COPIERS);
         OffsetFetchRequestData request = new OffsetFetchRequestData()
                 .setGroupId(group)
                 .setRequireStable(true)
@@ -80,7 +81,10 @@ record ModelMember(TransactionModel model, String group, String id, int generati
                             var partition =
                                     response.topics().get(0).partitions().get(0);
                             requireNone(partition.errorCode());
-                            return Math.max(0, partition.committedOffset());
+                            long fetched = Math.max(0, partition.committedOffset());
+                            model.simulation.check(
+                                    fetched >= committed, Invariant.FETCH, fetched, "is below", committed);
+                            return fetched;
                         }));
     }
 
@@ -101,7 +105,8 @@ record ModelMember(TransactionModel model, String group, String id, int generati
             onCommit.accept(broker);
             return broker.answer(request, bumpsEpoch ? 5 : 3, TxnOffsetCommitResponseData.class)
                     .thenAccept(response -> requireNone(
-                            response.topics().get(0).partitions().get(0).errorCode()));
+                            response.topics().get(0).partitions().get(0).errorCode()))
+                    .thenRun(() -> model.checker.offsetAccepted(producer, offset, generation));
         });
     }
 

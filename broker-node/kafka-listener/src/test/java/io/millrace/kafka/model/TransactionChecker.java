@@ -43,7 +43,13 @@ final class TransactionChecker {
     /** The offsets of the group without members, in the order in which its shard has accepted them. */
     private final List<Long> sharedOffsets = new ArrayList<>();
 
+    /** The stored generation of the group with members, when each of its offsets was first written. */
+    private final Map<WrittenOffset, Integer> generations = new HashMap<>();
+
     private int sharedIndex = -1;
+    private int storedGeneration;
+
+    private record WrittenOffset(ProducerEpoch producer, long offset) {}
 
     TransactionChecker(Simulation simulation, ModelCluster cluster) {
         this.simulation = simulation;
@@ -69,6 +75,12 @@ final class TransactionChecker {
         (isCommitted ? acknowledged : denied).add(transaction);
     }
 
+    /** Checks a commit of an offset that the group coordinator has accepted from a member of some generation. */
+    void offsetAccepted(ProducerEpoch producer, long offset, int generation) {
+        int current = generations.getOrDefault(new WrittenOffset(producer, offset), generation);
+        simulation.check(current <= generation, Invariant.ZOMBIE, "generation", generation, "wrote in", current);
+    }
+
     void applied(EntryHeader header, EntryResult result) {
         for (int i = 0; i < header.commands().size(); i++) {
             applied(header.commands().get(i), result.results().get(i));
@@ -92,10 +104,18 @@ final class TransactionChecker {
             simulation.check(outcomes.put(name, decided.state()) == null, Invariant.OUTCOME, name, "was decided twice");
         } else if (command instanceof AddParticipants add && result instanceof ParticipantsAdded added) {
             namesByEpoch.put(name(add.producer()), name(add.id(), added.number()));
-        } else if (command instanceof PutPendingOffsets put
-                && put.group().equals(ModelGroup.SHARED.id())
-                && result instanceof ShardCommand.PositionsStored) {
-            sharedOffsets.add(put.offsets().positions().get(0).position());
+        } else if (command instanceof PutPendingOffsets put && result instanceof ShardCommand.PositionsStored) {
+
+            long offset = put.offsets().positions().get(0).position();
+            if (put.group().equals(ModelGroup.SHARED.id())) {
+                sharedOffsets.add(offset);
+            } else {
+                generations.putIfAbsent(new WrittenOffset(put.producer(), offset), storedGeneration);
+            }
+        } else if (command instanceof ShardCommand.PutMembers put
+                && put.group().equals(ModelGroup.COPIERS.id())
+                && result instanceof ShardCommand.GroupChanged) {
+            storedGeneration = put.generation();
         }
     }
 
@@ -103,7 +123,7 @@ final class TransactionChecker {
         return outcomes.get(namesByEpoch.getOrDefault(name, name)) == Transaction.State.PREPARE_COMMIT;
     }
 
-    private long offset(ModelGroup group) {
+    long offset(ModelGroup group) {
         Position position = group.positionIn(cluster.shard(INPUT));
         return position == null ? 0 : position.offset();
     }
