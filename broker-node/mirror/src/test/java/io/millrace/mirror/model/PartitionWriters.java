@@ -11,6 +11,7 @@ import io.millrace.replication.state.ShardCommand.StorePositions;
 import io.millrace.replication.state.ShardCommand.StoredPosition;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.TransactionTag;
+import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.transaction.TransactionCommand.MarkersWritten;
 import io.millrace.replication.state.transaction.TransactionCommand.WriteMarkers;
 import java.nio.ByteBuffer;
@@ -126,7 +127,13 @@ final class PartitionWriters {
                 send(new TrimPartition(id, start));
             }
             default -> {
+                if (!seen.write().isMirror()) {
+                    // This import of the former link is very late.
+                    send(new ShardCommand.OnQueue(
+                            id, id.topic(), new QueueChange.Import(site.queueMark / 2, List.of(), 0)));
+                }
                 if (hasMovedEarly || !seen.write().isMirror()) {
+                    hasMovedEarly &= random.nextBoolean();
                     var position = new StoredPosition(id, end + random.nextInt(2), -1, "");
                     send(new StorePositions(MirrorInvariants.GROUP, 0, List.of(position)));
                 }

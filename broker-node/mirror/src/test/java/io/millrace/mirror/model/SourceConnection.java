@@ -110,6 +110,7 @@ final class SourceConnection implements MirrorSource {
 
     @Override
     public Answers<String, Map<SourcePartition, Committed>> offsets(Collection<String> groups, boolean requireStable) {
+        Committed committed = new Committed(site.committed, 0, "" + term);
         if (requireStable) {
             site.duringFinalCopy();
             if (site.isUnstable) {
@@ -117,12 +118,7 @@ final class SourceConnection implements MirrorSource {
             }
         }
         site.isHidden |= hasFaults.getAsBoolean() && simulation.below(300) == 0;
-        return each(
-                groups,
-                site.isHidden
-                        ? Map.of()
-                        : Map.of(
-                                new SourcePartition(SourceSite.TOPIC, 0), new Committed(site.committed, 0, "" + term)));
+        return each(groups, site.isHidden ? Map.of() : Map.of(new SourcePartition(SourceSite.TOPIC, 0), committed));
     }
 
     @Override

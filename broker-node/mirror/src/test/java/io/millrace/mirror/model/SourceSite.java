@@ -106,6 +106,9 @@ final class SourceSite {
         } else if (mayReturn && simulation.chance(20)) {
             hasMembers = true;
             membersEndNanos = soon();
+        } else if (mayReturn && simulation.chance(40)) {
+            committed = log.end;
+            queueMark = log.end;
         }
         mayReturn = false;
     }

@@ -3,12 +3,15 @@ package io.millrace.broker.reassign.model;
 import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.millrace.broker.leader.CallScope;
+import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.ImportRequest;
 import io.millrace.internal.v1.ImportResponse;
 import io.millrace.internal.v1.ImportStep;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.ReassignedSet;
+import io.millrace.replication.reassignment.ReassignmentState;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.reassignment.ReassignmentCommand.Import;
 import io.millrace.replication.state.reassignment.ReassignmentPayloads;
@@ -51,6 +54,12 @@ final class ImportProbe {
             });
         }
         long id = request.getCommand().getId();
+        if (!cluster.isCalm() && simulation.chance(2)) {
+            // The import then arrives while the end of its reassignment is on the way to the log.
+            cluster.brokers.metadata.admin().scale().cancel(id, "by the operator");
+            cluster.brokers.network.tasks().pause(SimulatedCluster.TICK.toNanos() * 3 / 2);
+        }
+        fenceLate(Import.of(request.getCommand()));
         Shard target = broker.partitions.shard(request.getShard());
         long before = target.time().nowMillis();
         AtomicBoolean mustRefuse = new AtomicBoolean(
@@ -67,6 +76,26 @@ final class ImportProbe {
             cluster.invariants.checkRefusal(id, e.fault());
             throw e;
         }
+    }
+
+    /** Lets a fence of the sender reach the log when its term or its reassignment has ended. */
+    private void fenceLate(Import command) {
+        Reassignment open = cluster.image().layout().reassignment(command.id());
+        if (open == null || command.sequence() > 0 || cluster.isCalm()) {
+            return;
+        }
+        cluster.after(simulation.below(40), () -> {
+            Shard source = cluster.shard(open.source());
+            if (source.leadership().term() != command.term()
+                    || cluster.invariants.row(source.id()).hasEnded(open.id())) {
+                var fence = new ReassignmentState.Fence(open.id(), command.term(), ReassignedSet.getDefaultInstance());
+                var unused = source.reassignments()
+                        .fence(fence, 0)
+                        .thenRun(() -> simulation.after(0, () -> {
+                            throw new AssertionError("an outdated fence was set");
+                        }));
+            }
+        });
     }
 
     /** Returns the request that a source with a wrong row in its index would send. */

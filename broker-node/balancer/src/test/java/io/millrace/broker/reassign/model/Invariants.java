@@ -163,6 +163,11 @@ final class Invariants {
         } else if (row.hasEnded(row.id()) && shard == running.owner() && inTransit.containsKey(row.id())) {
             lifted(running, Objects.requireNonNull(inTransit.remove(row.id())));
         }
+        if (running != null && shard == running.target() && row.isInCutover()) {
+            require(
+                    fenceTerms.getOrDefault(row.id(), -1L) == row.term(),
+                    "the last pass has another term than the fence");
+        }
         for (PartitionId id : woken.keySet()) {
             require(
                     cluster.isDeleted(id)

@@ -214,6 +214,9 @@ final class RandomRequests {
                 } else {
                     var unused = shard.erase(SCRATCH, key());
                 }
+                if (cluster.image().layout().reassignmentOf(id) != null && simulation.chance(30)) {
+                    cluster.brokers.elect(id, 0);
+                }
             }
         }
     }
