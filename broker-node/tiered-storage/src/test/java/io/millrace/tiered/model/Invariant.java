@@ -12,7 +12,7 @@ enum Invariant {
     DELETED,
     /** An unrelated cluster loses no pack that it has restored. */
     LOCKED,
-    /** A cluster that is fenced, or has left its repository, loses no pack. */
+    /** A cluster that has lost or left its repository to a clone loses no pack. */
     CLONE,
     /** Of a cluster and its clone, at most one completes a backup that began after one of the other. */
     TWO_WRITERS,

@@ -124,7 +124,8 @@ final class ModelWorld implements AutoCloseable {
             simulation.after(0, () -> {
                 isCheckDue = false;
                 for (ModelCluster cluster : clusters()) {
-                    Invariant ofWriter = cluster.rivalry.wasFenced() ? Invariant.CLONE : Invariant.DELETED;
+                    Invariant ofWriter =
+                            clone != null && cluster.rivalry.wasFenced() ? Invariant.CLONE : Invariant.DELETED;
                     cluster.checkPacks(cluster == unrelated ? Invariant.LOCKED : ofWriter);
                 }
                 history.check();

@@ -61,7 +61,7 @@ final class Races {
 
         /** A change of the repository times out, and is applied while the next backup begins. */
         LATE_INIT,
-        /** A pack is committed after the snapshot of the next backup. */
+        /** The copy of a vacated pack is committed after the snapshot of the next backup. */
         LATE_COMMIT;
 
         static Race of(long seed) {
@@ -199,9 +199,14 @@ final class Races {
     }
 
     private void lateCommit() {
-        simulation.runUntil(original.addTopic());
+        var unused = pointOfNewTopic();
+        simulation.runUntil(original.leader().init());
+        backUp(original);
+        cleanUp(original);
         interrupt(original, ModelBroker::backUp, "PUT packs"::equals, () -> {
             original.elect(2);
+            settle();
+            original.leader().backUp();
             simulation.run(SECONDS);
         });
         cleanUp(original);
