@@ -61,11 +61,7 @@ public final class PartitionStates {
         var results = router.await(
                 deadline,
                 scope -> router.byLeader(
-                        scope,
-                        ids,
-                        CallTarget::partition,
-                        CallPolicy.FAILOVER.withSearchTimeout(TIMEOUT),
-                        PartitionStates::read));
+                        scope, ids, CallTarget::partition, CallPolicy.FAILOVER.withSearchTimeout(TIMEOUT), this::read));
         ItemResult.succeeded(results)
                 .forEach((id, state) ->
                         Objects.requireNonNull(states.get(id.topic())).put(id.number(), state));
@@ -87,11 +83,20 @@ public final class PartitionStates {
                 .build();
     }
 
-    private static CompletableFuture<Map<PartitionId, ItemResult<MirrorPartitionState>>> read(
+    private MirrorStatesRequest.Partition withMode(PartitionId id) {
+        Topic topic = router.image().topic(id.topic());
+        return topic != null && topic.mode().readOnly() && !topic.isPending()
+                ? encode(id).toBuilder()
+                        .setReadOnlyVersion(topic.mode().version())
+                        .build()
+                : encode(id);
+    }
+
+    private CompletableFuture<Map<PartitionId, ItemResult<MirrorPartitionState>>> read(
             Destination leader, List<PartitionId> ids) {
         MirrorStatesRequest request = MirrorStatesRequest.newBuilder()
                 .setShard(leader.shard())
-                .addAllPartitions(Lists.transform(ids, PartitionStates::encode))
+                .addAllPartitions(Lists.transform(ids, this::withMode))
                 .build();
         return leader.call(PeerServiceGrpc.getMirrorStatesMethod(), request)
                 .thenApply(response -> response.getPartitionsList().stream()
@@ -103,17 +108,15 @@ public final class PartitionStates {
     private MirrorStatesResponse handle(MirrorStatesRequest request) {
         Shard led = replicas.shard(request.getShard());
         MirrorStatesResponse.Builder response = MirrorStatesResponse.newBuilder();
-        ItemResult.each(
-                        request.getPartitionsList(),
-                        one -> state(led, new PartitionId(IdBytes.requested(one.getTopicId()), one.getNumber())))
-                .stream()
+        ItemResult.each(request.getPartitionsList(), one -> state(led, one)).stream()
                 .filter(result -> result.fault() == null)
                 .forEach(result -> response.addPartitions(result.get()));
         return response.build();
     }
 
-    private MirrorPartitionState state(Shard led, PartitionId id) {
-        requireFinalEnd(led, id);
+    private MirrorPartitionState state(Shard led, MirrorStatesRequest.Partition wanted) {
+        PartitionId id = new PartitionId(IdBytes.requested(wanted.getTopicId()), wanted.getNumber());
+        requireFinalEnd(led, id, wanted.getReadOnlyVersion());
         MirrorStatus status = led.mirrors().status(id);
         MirrorProgress progress = Objects.requireNonNullElse(live.apply(id), status.progress());
         MirrorPartitionState.Builder state = MirrorPartitionState.newBuilder()
@@ -135,16 +138,12 @@ public final class PartitionStates {
     }
 
     /** A failback takes the log end of a read-only topic as final. A deposed leader that has missed the mode may lack records. */
-    private void requireFinalEnd(Shard led, PartitionId id) {
-        Topic topic = replicas.image().topic(id.topic());
+    private static void requireFinalEnd(Shard led, PartitionId id, long readOnlyVersion) {
         var stored = led.table().get(id);
-        if (topic != null
-                && stored != null
-                && topic.mode().readOnly()
-                && !topic.isPending()
+        if (stored != null
                 && stored.write().mode() != WriteMode.READ_ONLY
-                && stored.write().version() < topic.mode().version()) {
-            throw Faults.unavailable(topic.resource(), "This replica is out of date. Try again.");
+                && stored.write().version() < readOnlyVersion) {
+            throw Faults.unavailable("partition/" + id, "This replica is out of date. Try again.");
         }
     }
 }

@@ -7,6 +7,7 @@ import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.topic.PartitionSteps;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.reassign.model.SteppedBroker;
@@ -31,8 +32,9 @@ class PartitionStatesTest {
         try (SteppedCluster cluster = new SteppedCluster(
                 new Simulation(1),
                 1,
-                broker ->
-                        states.put(broker, new PartitionStates(broker.node.router(), broker.partitions, id -> null)))) {
+                broker -> states.put(
+                        broker,
+                        new PartitionStates(broker.node.router(), withStaleMetadata(broker.partitions), id -> null)))) {
             cluster.start();
             MetadataShard admin = cluster.metadata.admin();
             admin.topics()
@@ -70,5 +72,10 @@ class PartitionStatesTest {
         cluster.metadata.admin().topics().ready(List.of(topic));
         cluster.tick(Duration.ofSeconds(1));
         return topic;
+    }
+
+    /** A broker that is cut off misses the metadata too, so only the sender of a request knows the mode. */
+    private static Partitions withStaleMetadata(Partitions real) {
+        return new Partitions(() -> ClusterImage.EMPTY, real.shards(), real.routes());
     }
 }
