@@ -233,7 +233,23 @@ final class SimulatedCluster implements SteppedCluster.Observer {
                             shard(other).time().reached(shard(id).time().nowMillis())));
         } else if (action < 354) {
             brokers.electController();
+        } else if (action < 366) {
+            overtakeCommits();
         }
+    }
+
+    /** Delays the commits of reassignments, while an operator cancels them or their sources elect other leaders. */
+    private void overtakeCommits() {
+        brokers.metadata.stallCommits(12 * TICK.toNanos());
+        after(
+                8 + simulation.below(4),
+                () -> image().layout().reassignments().values().forEach(open -> {
+                    if (simulation.chance(40)) {
+                        admin.scale().cancel(open.id(), "by the operator");
+                    } else {
+                        brokers.elect(open.source(), 0);
+                    }
+                }));
     }
 
     /** Also asks for what the metadata must refuse: busy shards, parts of colocation groups, and former owners. */
