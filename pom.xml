@@ -43,6 +43,7 @@
     <amqp-client.version>5.37.1</amqp-client.version>
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
+    <avro.version>1.12.2</avro.version>
     <awaitility.version>4.3.0</awaitility.version>
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <!-- Newer than the Error Prone compiler: grpc asks for it, and the annotations stay compatible. -->
@@ -52,6 +53,7 @@
     <guava.version>33.6.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.0</jackson.version>
+    <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <kafka.version>4.4.0</kafka.version>
@@ -72,6 +74,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <snappy-java.version>1.1.10.12</snappy-java.version>
     <spring-boot-4.version>4.2.1</spring-boot-4.version>
+    <wire.version>7.2.2</wire.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
 
     <!-- Checks: Error Prone 2.42 is the last that runs on JDK 17, and NullAway 0.14.3 fits it. -->
@@ -182,6 +185,11 @@
       <dependency>
         <groupId>io.millrace</groupId>
         <artifactId>millrace-mirror</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.millrace</groupId>
+        <artifactId>millrace-schemas</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -20,6 +20,7 @@
     <module>balancer</module>
     <module>tiered-storage</module>
     <module>mirror</module>
+    <module>schemas</module>
     <module>grpc-listener</module>
     <module>kafka-listener</module>
     <module>amqp-listener</module>

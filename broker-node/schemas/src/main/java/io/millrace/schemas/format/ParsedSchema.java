@@ -1,0 +1,40 @@
+package io.millrace.schemas.format;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A valid schema with its references. Immutable and thread safe. A <em>payload</em> is the part of a key or value that
+ * follows the schema ID. For Protobuf, it begins with the message indexes.
+ */
+public interface ParsedSchema {
+    /** Returns the schema in a uniform layout. Two registrations with the same canonical text have the same ID. */
+    String canonicalText();
+
+    /** Returns the canonical text after sorting everything whose order has no meaning. */
+    String normalizedText();
+
+    /** Returns the text for {@code format=serialized}, which is a Base64 descriptor for Protobuf. */
+    default String serializedText() {
+        return canonicalText();
+    }
+
+    /**
+     * Returns the reasons why this schema cannot read data that was written with another one of the same format. Each
+     * reason names a field.
+     */
+    List<String> incompatibilitiesWith(ParsedSchema writer);
+
+    /** Writes the whole payload as one JSON value. The generator throws an IOException if its output is too long. */
+    void decode(ByteBuffer payload, JsonGenerator json) throws InvalidDataException, IOException;
+
+    /**
+     * Returns the payload for a JSON value in the form that {@link #decode} writes.
+     *
+     * @param message the name of a Protobuf message, or null for the first one
+     */
+    byte[] encode(String json, @Nullable String message) throws InvalidDataException;
+}
