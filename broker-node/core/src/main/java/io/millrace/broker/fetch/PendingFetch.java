@@ -9,6 +9,7 @@ import io.millrace.replication.extent.BlockPendingException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -68,7 +69,7 @@ public final class PendingFetch {
         this.query = query;
         this.order = order;
         this.loop = loop;
-        this.quickCheck = new Check(task -> loop.execute(() -> runHereIfSmall(task)), this::checkInMemory);
+        this.quickCheck = new Check(task -> runOnLoop(() -> runHereIfSmall(task)), this::checkInMemory);
         this.fullCheck = new Check(fetches.resources().readers(), this::checkFully);
     }
 
@@ -95,6 +96,15 @@ public final class PendingFetch {
             if (!isReadable.get()) {
                 task.run();
             }
+        }
+    }
+
+    /** A fetch can outlast its listener while the broker stops. It then has no client to respond to. */
+    private void runOnLoop(Runnable task) {
+        try {
+            loop.execute(task);
+        } catch (RejectedExecutionException e) {
+            abandon();
         }
     }
 
@@ -146,7 +156,7 @@ public final class PendingFetch {
             endWait();
             return;
         }
-        Runnable end = () -> loop.execute(this::endWait);
+        Runnable end = () -> runOnLoop(this::endWait);
         synchronized (lock) {
             if (isWaitOver) {
                 return;

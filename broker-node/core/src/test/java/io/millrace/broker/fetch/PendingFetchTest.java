@@ -67,6 +67,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -170,6 +171,24 @@ final class PendingFetchTest {
         assertThat(readers).isEmpty();
         assertThat(nextOffset(result)).isEqualTo(2);
         assertThat(bytesRead).as("reads that may use the disk").hasValue(0);
+    }
+
+    @Test
+    void aFetchWhoseEventLoopHasStoppedEndsWithTheNextRecord() {
+        ClientFetches disconnected = new ClientFetches(fetches, admission, task -> {
+            throw new RejectedExecutionException("event executor terminated");
+        });
+        FetchQuery.Part part = new FetchQuery.Part(null, "t", 0, 0, MAX_BYTES, null);
+        disconnected
+                .alone(
+                        Caller.BROKER,
+                        new FetchQuery(List.of(part), 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED))
+                .start(() -> {});
+        assertThat(fetches.waiting()).isOne();
+
+        append(0, 10);
+
+        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> fetches.waiting() == 0);
     }
 
     @Test
