@@ -3,17 +3,24 @@ package io.millrace.broker.forward;
 import io.grpc.MethodDescriptor;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.error.Fault;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /** Collects a list of groups or transactions from all their coordinators at the same time. Thread safe. */
 public record CoordinatorSurvey(Router router, Partitions partitions, Forwarding forwarding) {
+    private static final Duration MAX_ELECTION_WAIT = Duration.ofSeconds(2);
+
     /** The responses of the brokers, and one message for each broker or shard whose part is missing. */
     public record Parts<A>(List<A> responses, List<String> problems) {}
 
@@ -26,6 +33,7 @@ public record CoordinatorSurvey(Router router, Partitions partitions, Forwarding
      */
     public <Q, A> Parts<A> list(
             String subject, MethodDescriptor<Q, A> method, Q request, long deadlineNanos, Function<Q, A> here) {
+        awaitElections(deadlineNanos);
         Parts<A> parts = new Parts<>(new ArrayList<>(), new ArrayList<>());
         Set<Integer> brokers = new TreeSet<>(Set.of(router.self()));
         ClusterImage image = partitions.image();
@@ -50,5 +58,19 @@ public record CoordinatorSurvey(Router router, Partitions partitions, Forwarding
                     }
                 });
         return parts;
+    }
+
+    /** Waits briefly for shards without a leader, so that an ordinary election does not cause a partial list. */
+    private void awaitElections(long deadlineNanos) {
+        long nowNanos = router.clock().getAsLong();
+        long waitNanos = Math.min(MAX_ELECTION_WAIT.toNanos(), (deadlineNanos - nowNanos) / 2);
+        var unused = router.await(
+                nowNanos + waitNanos,
+                scope -> router.byLeader(
+                        scope,
+                        Set.copyOf(partitions.image().slots()),
+                        CallTarget::shard,
+                        CallPolicy.FAILOVER,
+                        (leader, shards) -> CompletableFuture.completedFuture(Map.of())));
     }
 }

@@ -8,6 +8,8 @@ import io.millrace.v1.ListGroupsRequest;
 import io.millrace.v1.ListGroupsResponse;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.FutureTask;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -62,6 +64,22 @@ final class CoordinatorSurveyTest {
 
         assertThat(parts.responses()).containsExactly(group("local"), group("remote"));
         assertThat(parts.problems()).singleElement().asString().contains("groups on broker 3", "no heartbeats");
+    }
+
+    @Test
+    void aListWaitsForAnElection() throws Exception {
+        rig.leaders.gone(3);
+        var parts = new FutureTask<>(() -> list(rig.deadline()));
+        Thread caller = new Thread(parts);
+        caller.start();
+        Awaitility.await()
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(1))
+                .until(() -> parts.isDone() || caller.getState() == Thread.State.WAITING);
+
+        rig.leaders.announced(3, 2, 2);
+
+        assertThat(parts.get().problems()).isEmpty();
     }
 
     @Test
