@@ -260,14 +260,14 @@ public final class Forwarding implements AutoCloseable {
             Supplier<CompletableFuture<A>> here) {
         return router.atLeader(
                 scope(deadlineNanos),
-                target(leader(shard)),
+                target(router, leader(shard)),
                 CallPolicy.ONCE,
                 to -> to.isLocal() ? here.get() : send(to, method, request));
     }
 
     /** Returns the target for a result of {@link #leader}. */
-    CallTarget target(int leader) {
-        return new CallTarget.Broker(leader == HERE ? self : leader);
+    public static CallTarget target(Router router, int leader) {
+        return new CallTarget.Broker(leader == HERE ? router.self() : leader);
     }
 
     /** Returns a scope whose steps run for the client that this thread serves. */
@@ -279,7 +279,8 @@ public final class Forwarding implements AutoCloseable {
     public <Q, A> A callBroker(int broker, MethodDescriptor<Q, A> method, Q request, long deadlineNanos) {
         return router.await(
                 deadlineNanos,
-                scope -> router.atLeader(scope, target(broker), CallPolicy.ONCE, to -> send(to, method, request)));
+                scope -> router.atLeader(
+                        scope, target(router, broker), CallPolicy.ONCE, to -> send(to, method, request)));
     }
 
     /**

@@ -38,7 +38,8 @@ record Scatter<Q, A, I, R>(
         List<Integer> localLast = indexes.stream()
                 .sorted(Comparator.comparing(i -> leaders[i] == Forwarding.HERE))
                 .toList();
-        return router.byLeader(scope, localLast, i -> forwarding.target(leaders[i]), CallPolicy.ONCE, this::send)
+        return router.byLeader(
+                        scope, localLast, i -> Forwarding.target(router, leaders[i]), CallPolicy.ONCE, this::send)
                 .thenApply(results -> response(
                         Lists.transform(indexes, i -> result(parts.get(i), Objects.requireNonNull(results.get(i))))));
     }

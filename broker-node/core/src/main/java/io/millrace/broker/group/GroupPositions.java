@@ -67,7 +67,7 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
         // The first attempt may read the disk, which the coordinator's thread must not wait for.
         var unused = scope.start(() -> operation.apply(scope.withTimeout(timeout)))
                 .exceptionally(failure -> {
-                    LOG.debug("Failed to get the positions of a group: {}", Waiting.faultOf(failure, ""));
+                    LOG.debug("Failed to get the offsets of a group: {}", Waiting.faultOf(failure, ""));
                     return List.of();
                 })
                 .thenAcceptAsync(then, executor);

@@ -74,6 +74,6 @@ public record ShardCalls(ShardCommands commands, ProducerIds producerIds, Execut
     /** Blocks until a command has ended, for up to its timeout. */
     @CanIgnoreReturnValue
     <T> T await(CompletableFuture<T> command) {
-        return router().await(router().deadline(TIMEOUT), scope -> scope.resumeByDeadline(command, ""));
+        return router().awaitLocal(command, "", router().deadline(TIMEOUT));
     }
 }

@@ -36,7 +36,7 @@ public record QueueRouter(
 
     /** Returns the current shard of a partition, or its last one if the topic was deleted. */
     public int shard(Topic topic, int partition) {
-        return Partitions.shardOf(Partitions.asOf(partitions.image(), topic), partition);
+        return CallTarget.partition(topic, partition).shardIn(partitions.image());
     }
 
     public boolean hasLeader(Topic topic, int partition) {
@@ -82,11 +82,11 @@ public record QueueRouter(
         return router.await(
                 deadlineNanos,
                 scope -> router.byLeader(
-                        scope, numbers, number -> target(choice.applyAsInt(number)), CallPolicy.ONCE, call));
-    }
-
-    private CallTarget target(int broker) {
-        return new CallTarget.Broker(broker == Forwarding.HERE ? router.self() : broker);
+                        scope,
+                        numbers,
+                        number -> Forwarding.target(router, choice.applyAsInt(number)),
+                        CallPolicy.ONCE,
+                        call));
     }
 
     /** As {@link Forwarding#query}. */

@@ -135,7 +135,10 @@ public final class Router {
         return thread.await(operation.apply(new CallScope(thread, clock, deadlineNanos)), clock);
     }
 
-    /** Awaits work of this broker, such as a write to a shard that it leads. Fails with DEADLINE_EXCEEDED at the deadline. */
+    /**
+     * Awaits work of this broker, such as a write to a shard that it leads. Fails with DEADLINE_EXCEEDED at the deadline.
+     * Unlike {@link Waiting#await}, it waits on the {@link CallClock}, which the models simulate.
+     */
     @CanIgnoreReturnValue
     public <T> T awaitLocal(CompletableFuture<T> work, String resource, long deadlineNanos) {
         return await(deadlineNanos, scope -> scope.resumeByDeadline(work, resource));
