@@ -111,7 +111,12 @@ public enum ErrorCode {
     READ_ONLY_TOPIC(110, Retry.NEVER, "The topic is read-only, or is a mirror that has not been promoted."),
     UNKNOWN_LINK(111, Retry.NEVER, "The link does not exist."),
     LINK_ALREADY_EXISTS(112, Retry.NEVER, "The link already exists."),
-    SOURCE_UNAVAILABLE(113, Retry.NEVER, "The source of a link is unreachable, or has refused the login or a request.");
+    SOURCE_UNAVAILABLE(113, Retry.NEVER, "The source of a link is unreachable, or has refused the login or a request."),
+
+    UNKNOWN_SCHEMA(120, Retry.NEVER, "The subject, version or schema ID does not exist."),
+    INVALID_SCHEMA(121, Retry.NEVER, "The schema is malformed, lacks a reference or exceeds a limit."),
+    INCOMPATIBLE_SCHEMA(122, Retry.NEVER, "The schema violates the compatibility level of its subject."),
+    INVALID_RECORD(123, Retry.NEVER, "The record does not have the required schema.");
 
     /** Where to retry a failed request. */
     public enum Retry {

@@ -27,6 +27,7 @@ final class ApiReferenceTest {
             "namespace",
             "quota",
             "policy",
+            "schema",
             "backup",
             "mirror",
             "access",

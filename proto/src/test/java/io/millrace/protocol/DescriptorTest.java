@@ -43,6 +43,7 @@ import io.millrace.v1.LoginRequest;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.QuotaStatus;
 import io.millrace.v1.RestorePoint;
+import io.millrace.v1.SchemaSource;
 import io.millrace.v1.ShardBalance;
 import io.millrace.v1.VerifyReplicasRequest;
 import io.millrace.v1.WorkRequest;
@@ -93,6 +94,7 @@ class DescriptorTest {
                         RestorePoint.getDescriptor(),
                         StatusRequest.getDescriptor(),
                         LinkInfo.getDescriptor(),
+                        SchemaSource.getDescriptor(),
                         LinkRow.getDescriptor(),
                         LinkQuery.getDescriptor(),
                         ProbeSourceRequest.getDescriptor(),

@@ -63,6 +63,7 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
                 "List namespaces with 'millrace namespace list', or create one with 'millrace namespace"
                         + " create NAME'.";
             case UNKNOWN_EXCHANGE -> "List exchanges with 'millrace exchange list'.";
+            case UNKNOWN_SCHEMA -> "List subjects with 'millrace schema list'.";
             case UNKNOWN_LINK -> "List links with 'millrace mirror list'.";
             case UNKNOWN_TRANSACTION -> "List open transactions with 'millrace transaction list'.";
             case UNKNOWN_CONNECTION -> "List connections with 'millrace client list'.";
@@ -117,6 +118,7 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
                     UNKNOWN_EXCHANGE,
                     UNKNOWN_TRANSACTION,
                     UNKNOWN_LINK,
+                    UNKNOWN_SCHEMA,
                     UNKNOWN_CONNECTION -> ExitCode.NOT_FOUND;
             case SOURCE_UNAVAILABLE -> ExitCode.UNAVAILABLE;
             case INTERNAL, CORRUPT, CANCELLED, DAMAGED_DIRECTORY -> ExitCode.FAILURE;

@@ -49,7 +49,7 @@ public final class ErrorTable {
             case BATCH_TOO_LARGE -> KafkaError.MESSAGE_TOO_LARGE;
             case CORRUPT_BATCH -> KafkaError.CORRUPT_MESSAGE;
             case UNSUPPORTED_BATCH_FORMAT -> KafkaError.UNSUPPORTED_FOR_MESSAGE_FORMAT;
-            case INVALID_BATCH, BATCH_EXPANDS_TOO_FAR -> KafkaError.INVALID_RECORD;
+            case INVALID_BATCH, INVALID_RECORD, BATCH_EXPANDS_TOO_FAR -> KafkaError.INVALID_RECORD;
             case OUT_OF_ORDER_SEQUENCE, SESSION_EXPIRED -> KafkaError.OUT_OF_ORDER_SEQUENCE;
             case PRODUCER_FENCED -> KafkaError.INVALID_PRODUCER_EPOCH;
             case TRANSACTION_NOT_READY ->

@@ -119,6 +119,8 @@ public final class Errors {
                     CORRUPT_BATCH,
                     UNSUPPORTED_BATCH_FORMAT,
                     INVALID_BATCH,
+                    INVALID_RECORD,
+                    INVALID_SCHEMA,
                     BATCH_EXPANDS_TOO_FAR,
                     METADATA_TOO_LARGE,
                     INVALID_POSITION,
@@ -137,6 +139,7 @@ public final class Errors {
                     UNKNOWN_CONNECTION,
                     UNKNOWN_TRANSACTION,
                     UNKNOWN_LINK,
+                    UNKNOWN_SCHEMA,
                     UNKNOWN_NAMESPACE -> Status.NOT_FOUND;
             case TOPIC_ALREADY_EXISTS, QUEUE_ALREADY_EXISTS, NAMESPACE_ALREADY_EXISTS, LINK_ALREADY_EXISTS ->
                 Status.ALREADY_EXISTS;
@@ -155,6 +158,7 @@ public final class Errors {
                     QUEUE_NOT_EMPTY,
                     QUEUE_IN_EXCLUSIVE_USE,
                     READ_ONLY_TOPIC,
+                    INCOMPATIBLE_SCHEMA,
                     SOURCE_UNAVAILABLE,
                     NAMESPACE_NOT_EMPTY -> Status.FAILED_PRECONDITION;
             case NOT_LEADER,
