@@ -69,6 +69,7 @@ final class RightsTest {
             "DescribeCluster",
             "ReadHistory",
             "OpenProducer",
+            "Decode",
             "ListGroups",
             "ListQueues",
             "ListNamespaces",
