@@ -415,6 +415,26 @@ public final class BatchReader implements AutoCloseable {
         return valueLength;
     }
 
+    /**
+     * Returns up to seven leading bytes of the value as a big-endian number, or -1 if it has fewer. It loads nothing, so the
+     * caller requests neither key nor value, before or afterwards.
+     */
+    long peekValue(int count) {
+        if (isStreamed) {
+            advanceTo(VALUE, false);
+        }
+        if (valueLength < count || (isStreamed && !in.buffer(count))) {
+            return -1;
+        }
+        byte[] bytes = in.bytes();
+        int from = isStreamed ? in.position() : valuePosition;
+        long prefix = 0;
+        for (int i = 0; i < count; i++) {
+            prefix = (prefix << 8) | (bytes[from + i] & 0xFF);
+        }
+        return prefix;
+    }
+
     /** Returns the key in an array that the caller may keep. Repeated calls may return the same array. */
     public byte @Nullable [] key() {
         if (isStreamed) {

@@ -2,6 +2,7 @@ package io.millrace.record;
 
 import io.millrace.error.ErrorCode;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** Checks the header, the CRC and the records of batches. Stateless and thread safe. */
 public final class BatchValidator {
@@ -88,12 +89,25 @@ public final class BatchValidator {
      * @throws InvalidBatchException INVALID_BATCH or BATCH_EXPANDS_TOO_FAR
      */
     public static Timestamps verifyRecords(ByteBuffer batch, BatchHeader header, DecodeLimits limits) {
+        return verifyRecords(batch, header, limits, null);
+    }
+
+    /**
+     * Does the same, and also throws INVALID_RECORD for a value without a schema ID.
+     *
+     * @param schemaIds receives the IDs, or is null if the values need none
+     */
+    public static Timestamps verifyRecords(
+            ByteBuffer batch, BatchHeader header, DecodeLimits limits, @Nullable SchemaIds schemaIds) {
         // The offset deltas rise and do not pass the last one, so with this many records they have no gaps.
         try (BatchReader records = new BatchReader(limits, true)) {
             records.open(header, batch, batch.position());
             long min = Long.MAX_VALUE;
             long max = -1;
             while (records.next()) {
+                if (schemaIds != null) {
+                    schemaIds.add(records);
+                }
                 long timestamp = records.timestamp();
                 if (timestamp > max) {
                     max = timestamp;

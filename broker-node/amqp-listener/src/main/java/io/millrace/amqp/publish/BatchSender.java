@@ -13,6 +13,7 @@ import io.millrace.error.Fault;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.record.RecordHeader;
+import io.millrace.record.SchemaIds;
 import io.netty.channel.EventLoop;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -93,6 +94,9 @@ final class BatchSender {
         /** Returns the number of a new producer. */
         CompletableFuture<Long> newProducer();
 
+        /** Whether the topic refuses a whole batch for one message without a registered schema ID. */
+        boolean checksSchemaIds();
+
         /** Whether a retry makes sense after a fault. */
         boolean isRetryable(Fault fault);
 
@@ -101,7 +105,11 @@ final class BatchSender {
     }
 
     /** @param bytes its maximum size in a batch */
-    private record Waiter(byte[] body, List<RecordHeader> headers, long bytes, Consumer<@Nullable Fault> stored) {}
+    private record Waiter(byte[] body, List<RecordHeader> headers, long bytes, Consumer<@Nullable Fault> stored) {
+        int schemaId() {
+            return SchemaIds.of(body);
+        }
+    }
 
     private static final class Batch {
         private final BatchBuilder records;
@@ -183,8 +191,14 @@ final class BatchSender {
         isPreparing = true;
         long bytes = BATCH_OVERHEAD;
         List<Waiter> some = new ArrayList<>();
+        boolean separatesSchemas = target.checksSchemaIds();
         while (!waiting.isEmpty()
                 && (some.isEmpty() || bytes + waiting.element().bytes() <= MAX_BYTES)) {
+            if (separatesSchemas
+                    && !some.isEmpty()
+                    && some.get(0).schemaId() != waiting.element().schemaId()) {
+                break; // An invalid message must not fail those of other publishers.
+            }
             Waiter next = waiting.remove();
             bytes += next.bytes();
             some.add(next);

@@ -14,6 +14,8 @@ import io.millrace.broker.admission.Lane;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicConfig;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -261,6 +263,12 @@ public final class Publisher {
         @Override
         public CompletableFuture<Long> newProducer() {
             return CompletableFuture.supplyAsync(() -> core.producerIds().next(Caller.anonymous("")), calls);
+        }
+
+        @Override
+        public boolean checksSchemaIds() {
+            return TopicConfig.checksSchemaIds(
+                    Partitions.asOf(core.partitions().image(), topic).config());
         }
 
         /** The leader may learn of a new queue, and create its partition, a moment later than this broker. */

@@ -99,6 +99,11 @@ final class BatchSenderTest {
         }
 
         @Override
+        public boolean checksSchemaIds() {
+            return false;
+        }
+
+        @Override
         public boolean isRetryable(Fault fault) {
             return fault.code().retry() != ErrorCode.Retry.NEVER;
         }

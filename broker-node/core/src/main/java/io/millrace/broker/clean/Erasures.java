@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.layout.Reassignment;
@@ -115,6 +116,7 @@ public record Erasures(
     }
 
     private ErasureReceipt run(Topic topic, List<Integer> numbers, Target target, Listener listener) {
+        SchemasTopic.requireUnowned(topic, "erase records");
         List<ErasedPartition> erased = new ArrayList<>();
         long records = 0;
         for (int number : numbers) {

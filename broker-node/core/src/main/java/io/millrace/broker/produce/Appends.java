@@ -2,6 +2,7 @@ package io.millrace.broker.produce;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.cluster.FullDisks;
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.link.TopicMode;
@@ -20,6 +21,7 @@ import io.millrace.record.BatchValidator;
 import io.millrace.record.BatchValidator.Timestamps;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
+import io.millrace.record.SchemaIds;
 import io.millrace.replication.Appended;
 import io.millrace.replication.extent.Decompression;
 import io.millrace.replication.shard.Shard;
@@ -37,16 +39,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import jdk.jfr.FlightRecorder;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Appends record batches for front-ends. It finds the partition, and validates the batch. It sets the timestamp if the
  * topic uses the broker's time, and passes the batch to the shard. No other code before the proposal may change a
- * batch. Thread safe; the order of calls from one thread is kept.
+ * batch. Thread safe.
  *
- * <p>The methods with an {@link AppendOrder} are for batches that a client has encoded: they validate compressed and
- * large batches on other threads. The other methods validate on the caller's thread.
+ * <p>A batch may wait for a validation thread, or for the schema registry. Only batches with the same {@link AppendOrder}
+ * reach their shards in the order of the calls.
  *
  * @param appended called with the duration of each append in nanoseconds: must not block or throw
  */
@@ -57,6 +60,7 @@ public record Appends(
         DiskSpace space,
         FullDisks otherDisks,
         ValidationThreads validation,
+        SchemaValidation schemas,
         InstantSource wallClock,
         LongSupplier nanos,
         LongConsumer appended) {
@@ -122,11 +126,25 @@ public record Appends(
 
     /** Appends one batch. The future fails with a {@link FaultException}; it never throws. */
     public CompletableFuture<Appended> append(Received received, long deadlineNanos) {
+        Function<NewBatch, CompletableFuture<Appended>> write = writer(received, deadlineNanos);
+        return checkedHere(received, deadlineNanos).thenCompose(write);
+    }
+
+    /** Appends a batch of the schema registry to the topic that it owns. Otherwise as {@link #append(Received, long)}. */
+    public CompletableFuture<Appended> appendAsRegistry(Received received, long deadlineNanos) {
         try {
-            Function<NewBatch, CompletableFuture<Appended>> write = writer(received, deadlineNanos);
-            return write.apply(checked(received));
-        } catch (FaultException e) {
-            return CompletableFuture.failedFuture(e);
+            if (!SchemasTopic.isOwned(received.place().topic())) {
+                throw Faults.failed(
+                        ErrorCode.READ_ONLY_TOPIC,
+                        received.place().resource(),
+                        "The schema registry does not own the topic. Run: millrace schema adopt");
+            }
+            TopicConfig config = topics.effectiveConfig(received.place().topic());
+            BatchHeader header = checkHeader(received, config, false);
+            return writer(received, deadlineNanos)
+                    .apply(checkRecords(received, config, header, DecodeLimits.DEFAULT, null));
+        } catch (FaultException | InvalidBatchException e) {
+            return CompletableFuture.failedFuture(refusal(e, received));
         }
     }
 
@@ -145,9 +163,19 @@ public record Appends(
             Received received,
             @Nullable CompletableFuture<TransactionTag> transaction,
             long deadlineNanos) {
+        return inOrder(
+                order,
+                received,
+                () -> tagged(checkedAsync(received, transaction != null, deadlineNanos), transaction),
+                deadlineNanos);
+    }
+
+    /** @param check validates the batch when it is next, and never throws */
+    private CompletableFuture<Appended> inOrder(
+            AppendOrder order, Received received, Supplier<CompletableFuture<NewBatch>> check, long deadlineNanos) {
         Function<NewBatch, CompletableFuture<Appended>> write = writer(received, deadlineNanos);
         CompletableFuture<Appended> result = new CompletableFuture<>();
-        order.add(() -> tagged(checkedAsync(received, transaction != null, deadlineNanos), transaction)
+        order.add(() -> check.get()
                 .thenAccept(checked -> forward(write.apply(checked), result))
                 .whenComplete((nothing, failure) -> {
                     if (failure != null) {
@@ -159,16 +187,18 @@ public record Appends(
 
     /** As {@link #append(Received, long)}, for a batch without a producer, in a transaction that has its partition. */
     public CompletableFuture<Appended> appendInTransaction(
-            Received received, TransactionTag transaction, ProducerEpoch producer, long deadlineNanos) {
-        try {
+            AppendOrder order,
+            Received received,
+            TransactionTag transaction,
+            ProducerEpoch producer,
+            long deadlineNanos) {
+        Function<NewBatch, NewBatch> inTransaction = checked -> {
             checkAcceptsTransactions(topics.effectiveConfig(received.place().topic()));
-            ByteBuffer batch =
-                    BatchBuilder.inTransaction(checked(received).bytes(), producer.producerId(), producer.epoch());
-            return writer(received, deadlineNanos)
-                    .apply(new NewBatch(received.place().id(), batch, NewBatch.ANY_END).in(transaction));
-        } catch (FaultException | InvalidBatchException e) {
-            return CompletableFuture.failedFuture(refusal(e, received));
-        }
+            ByteBuffer batch = BatchBuilder.inTransaction(checked.bytes(), producer.producerId(), producer.epoch());
+            return new NewBatch(received.place().id(), batch, NewBatch.ANY_END).in(transaction);
+        };
+        return inOrder(
+                order, received, () -> checkedHere(received, deadlineNanos).thenApply(inTransaction), deadlineNanos);
     }
 
     /**
@@ -237,13 +267,15 @@ public record Appends(
      */
     CompletableFuture<List<Appended>> writeJointly(
             Shard shard, List<Received> batches, List<PositionMove> moves, List<Place> places, long deadlineNanos) {
-        try {
-            long begun = nanos.getAsLong();
-            List<NewBatch> checked = batches.stream().map(this::checked).toList();
-            return named(timed(begun, shard.writeJointly(checked, moves, deadlineNanos), () -> {}), places);
-        } catch (FaultException e) {
-            return CompletableFuture.failedFuture(e);
-        }
+        long begun = nanos.getAsLong();
+        List<CompletableFuture<NewBatch>> checks =
+                batches.stream().map(one -> checkedHere(one, deadlineNanos)).toList();
+        return CompletableFuture.allOf(checks.toArray(CompletableFuture<?>[]::new))
+                .thenCompose(done -> {
+                    List<NewBatch> checked =
+                            checks.stream().map(CompletableFuture::join).toList();
+                    return named(timed(begun, shard.writeJointly(checked, moves, deadlineNanos), () -> {}), places);
+                });
     }
 
     private <T> CompletableFuture<T> timed(long begunNanos, CompletableFuture<T> written, Runnable onWritten) {
@@ -281,23 +313,25 @@ public record Appends(
                 : new Fault(fault.code(), fault.message(), place.resource(), fault.effect(), fault.detail());
     }
 
-    private NewBatch checked(Received received) {
-        try {
-            TopicConfig config = topics.effectiveConfig(received.place().topic());
-            BatchHeader header = checkHeader(received, config, false);
-            return Decompression.streamed(received.batch(), limits -> checkRecords(received, config, header, limits));
-        } catch (InvalidBatchException e) {
-            throw refusal(e, received);
-        }
+    /** Runs the check of a batch's records on some thread. */
+    private interface RecordCheck {
+        CompletableFuture<NewBatch> run(BatchHeader header, Function<DecodeLimits, NewBatch> check);
+    }
+
+    /** Validates a batch, and reads its records on this thread. Never throws. */
+    private CompletableFuture<NewBatch> checkedHere(Received received, long deadlineNanos) {
+        return checked(
+                received,
+                false,
+                deadlineNanos,
+                (header, check) -> CompletableFuture.completedFuture(Decompression.streamed(received.batch(), check)));
     }
 
     /** Validates a batch, on another thread unless that is cheap. Never throws. */
     private CompletableFuture<NewBatch> checkedAsync(Received received, boolean isInTransaction, long deadlineNanos) {
-        try {
-            TopicConfig config = topics.effectiveConfig(received.place().topic());
-            BatchHeader header = checkHeader(received, config, isInTransaction);
+        return checked(received, isInTransaction, deadlineNanos, (header, check) -> {
             if (ValidationThreads.isCheap(header)) {
-                return CompletableFuture.completedFuture(checkRecords(received, config, header, DecodeLimits.DEFAULT));
+                return CompletableFuture.completedFuture(check.apply(DecodeLimits.DEFAULT));
             }
             return validation.run(received.batch(), header, limits -> {
                 if (nanos.getAsLong() - deadlineNanos > 0) {
@@ -306,10 +340,27 @@ public record Appends(
                             received.place().resource(),
                             "The request timed out while the batch was waiting for validation. Retry it.");
                 }
-                return checkRecords(received, config, header, limits);
+                return check.apply(limits);
             });
+        });
+    }
+
+    private CompletableFuture<NewBatch> checked(
+            Received received, boolean isInTransaction, long deadlineNanos, RecordCheck records) {
+        try {
+            Place place = received.place();
+            SchemasTopic.requireUnowned(place.topic(), "write records");
+            TopicConfig config = topics.effectiveConfig(place.topic());
+            BatchHeader header = checkHeader(received, config, isInTransaction);
+            SchemaIds ids = config.checksSchemaIds() ? new SchemaIds() : null;
+            CompletableFuture<NewBatch> readable =
+                    records.run(header, limits -> checkRecords(received, config, header, limits, ids));
+            return ids == null
+                    ? readable
+                    : readable.thenCompose(
+                            batch -> schemas.check(place, ids, deadlineNanos).thenApply(valid -> batch));
         } catch (RuntimeException e) {
-            return CompletableFuture.failedFuture(e);
+            return CompletableFuture.failedFuture(refusal(e, received));
         }
     }
 
@@ -350,11 +401,16 @@ public record Appends(
     }
 
     /** Validates the records, and gives the header the timestamp that searches by time rely on. */
-    private NewBatch checkRecords(Received received, TopicConfig config, BatchHeader header, DecodeLimits limits) {
+    private NewBatch checkRecords(
+            Received received,
+            TopicConfig config,
+            BatchHeader header,
+            DecodeLimits limits,
+            @Nullable SchemaIds schemaIds) {
         boolean hasIds = config.idWindowMillis() != 0;
         DecodeLimits allowed = hasIds ? limits.upTo(Math.max(DEDUPLICATED_BYTES, config.maxBatchBytes())) : limits;
         ByteBuffer batch = received.batch();
-        Timestamps timestamps = ReadableRecords.verify(batch, header, allowed);
+        Timestamps timestamps = ReadableRecords.verify(batch, header, allowed, schemaIds);
         if (config.timestamps() == TopicConfig.Timestamps.LOG_APPEND_TIME) {
             batch = copy(batch);
             BatchHeader.writeLogAppendTime(batch, 0, wallClock.millis());

@@ -191,6 +191,7 @@ public final class PlainRecords {
         private final long deadlineNanos;
         private final Placed[] placed;
         private final List<Sent> sent = new ArrayList<>();
+        private final AppendOrder order = new AppendOrder();
 
         private Call(Topic topic, List<Plain> records, @Nullable NumberedRequest numbered, long deadlineNanos) {
             this.topic = topic;
@@ -263,7 +264,7 @@ public final class PlainRecords {
 
         private Sent flush(Place place, PlainBatch batch) {
             Appends.Received received = new Appends.Received(place, batch.build(numbered), NewBatch.ANY_END);
-            return new Sent(batch, appends.append(received, deadlineNanos));
+            return new Sent(batch, appends.append(order, received, deadlineNanos));
         }
 
         private void settle(Sent sent) {

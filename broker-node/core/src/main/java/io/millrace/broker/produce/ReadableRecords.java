@@ -8,7 +8,9 @@ import io.millrace.record.BatchValidator.Timestamps;
 import io.millrace.record.Compression;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
+import io.millrace.record.SchemaIds;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** Checks that all readers can decode a batch, whether a client has produced it or a link has copied it. Stateless. */
 public final class ReadableRecords {
@@ -26,13 +28,18 @@ public final class ReadableRecords {
      * @throws InvalidBatchException INVALID_BATCH or BATCH_EXPANDS_TOO_FAR
      */
     public static Timestamps verify(ByteBuffer batch, BatchHeader header, DecodeLimits limits) {
+        return verify(batch, header, limits, null);
+    }
+
+    /** Does the same, and collects the schema IDs of the values unless {@code schemaIds} is null. */
+    static Timestamps verify(ByteBuffer batch, BatchHeader header, DecodeLimits limits, @Nullable SchemaIds schemaIds) {
         if (exceedsHeap(batch, header, limits)) {
             throw new InvalidBatchException(
                     ErrorCode.BATCH_EXPANDS_TOO_FAR,
                     "Decompressing a snappy block needs more than " + SNAPPY_READER_BYTES
                             + " bytes (one eighth of the broker's heap)");
         }
-        return BatchValidator.verifyRecords(batch, header, limits);
+        return BatchValidator.verifyRecords(batch, header, limits, schemaIds);
     }
 
     /** Whether readers of the batch need a larger heap than this broker has. */

@@ -12,6 +12,7 @@ import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Steps;
+import io.millrace.broker.produce.AppendOrder;
 import io.millrace.broker.produce.Appends;
 import io.millrace.broker.transaction.WriteResolver.Resolved;
 import io.millrace.common.Faults;
@@ -176,10 +177,11 @@ public final class ParticipantWrites {
             AppendInTransactionRequest request, CallScope scope) {
         TransactionTag tag = new TransactionTag(request.getId(), request.getNumber());
         ProducerEpoch producer = NativeCommits.producer(request.getProducer());
+        AppendOrder order = new AppendOrder();
         var sent = Steps.each(
                 IntStream.range(0, request.getBatchesCount()).boxed().toList(),
                 index -> appends.appendInTransaction(
-                        received(request.getBatches(index)), tag, producer, scope.deadlineNanos()));
+                        order, received(request.getBatches(index)), tag, producer, scope.deadlineNanos()));
         return scope.resumeByDeadline(sent, "").thenApply(results -> {
             AppendInTransactionResponse.Builder response = AppendInTransactionResponse.newBuilder();
             results.forEach((index, result) -> {

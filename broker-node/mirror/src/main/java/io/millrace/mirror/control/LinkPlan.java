@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicSetting;
 import io.millrace.broker.metadata.link.LinkEntry;
@@ -267,8 +268,8 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
         return details(topic).getHasRanges() ? Placement.RANGES : Placement.MODULO;
     }
 
-    static Shape initialShape(SourceTopic topic, SourceSettings settings) {
-        return new Shape(ranges(topic), copied(settings), epochBase(topic));
+    Shape initialShape(SourceTopic topic, SourceSettings settings) {
+        return new Shape(ranges(topic), copied(link.target(topic.name()).name(), settings), epochBase(topic));
     }
 
     /**
@@ -276,13 +277,14 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
      *
      * @param settings null: they were not read
      */
-    static @Nullable Shape nextShape(Topic topic, SourceTopic source, @Nullable SourceSettings settings) {
+    @Nullable
+    Shape nextShape(Topic topic, SourceTopic source, @Nullable SourceSettings settings) {
         int base = topic.partitions().stream()
                 .mapToInt(Topic.Partition::epochBase)
                 .min()
                 .orElseThrow();
         int nextBase = base - epoch(source) < EPOCH_MARGIN / 2 ? Math.max(base, epochBase(source)) : base;
-        Map<String, String> config = settings == null ? Map.of() : copied(settings);
+        Map<String, String> config = settings == null ? Map.of() : copied(topic.name(), settings);
         boolean isEqual = nextBase == base
                 && source.partitions() <= topic.partitions().size()
                 && topic.config().entrySet().containsAll(config.entrySet());
@@ -299,15 +301,16 @@ public record LinkPlan(LinkEntry link, ClusterImage image, SourceCluster source)
                         || settings == null
                         || topic.config()
                                 .entrySet()
-                                .containsAll(copied(settings).entrySet())
+                                .containsAll(copied(topic.name(), settings).entrySet())
                 ? ""
                 : "its settings differ from those at the source, and a paused link does not copy them. Resume the link";
     }
 
-    private static Map<String, String> copied(SourceSettings settings) {
-        return Maps.filterKeys(settings.copied(), key -> {
+    /** Returns the settings for the mirror with this name. Newer ones follow when the cluster's upgrade is finalized. */
+    private Map<String, String> copied(String name, SourceSettings settings) {
+        return Maps.filterKeys(SchemasTopic.settingsOfCopy(name, settings.copied()), key -> {
             TopicSetting setting = TopicSetting.of(key);
-            return setting != null && setting.isMirrored();
+            return setting != null && setting.isMirrored() && setting.formats() <= image.formats();
         });
     }
 

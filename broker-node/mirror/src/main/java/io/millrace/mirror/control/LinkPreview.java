@@ -40,6 +40,7 @@ public record LinkPreview(LinkServices services, LinkEntry link) {
                     .forEach((partition, why) -> problems.putIfAbsent(
                             partition.topic(), "partition " + partition.number() + " cannot be read: " + why));
             List<String> warnings = new ArrayList<>();
+            LinkWarnings.missingSchemas(plan).ifPresent(warnings::add);
             List<String> commands = List.of();
             if (isDryRun) {
                 SourceSample.Result sample = sample(source, bounds.values(), settings.values());

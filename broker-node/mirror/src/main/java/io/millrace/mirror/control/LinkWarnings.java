@@ -4,9 +4,12 @@ import com.google.common.base.Ascii;
 import com.google.common.base.Joiner;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.CleanupConfig;
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.image.TopicSetting;
 import io.millrace.broker.metadata.link.LinkEntry;
+import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.name.GroupName;
 import io.millrace.internal.v1.MirrorPartitionOffsets.Offset;
 import io.millrace.mirror.control.TargetGroups.Coverage;
@@ -18,6 +21,7 @@ import io.millrace.v1.MirrorTopic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -52,7 +56,28 @@ record LinkWarnings(LinkPlan plan, LinkView view) {
                     sides, topics.stream().map(MirrorTopic::getSourceName).collect(Collectors.toSet())));
         }
         topics.forEach(topic -> warnings.add(batchLimit(topic)));
+        topics.forEach(topic -> warnings.add(validation(topic)));
         return warnings.stream().filter(warning -> !warning.isEmpty());
+    }
+
+    /** Returns a warning if a new link leaves this cluster's schema registry without the source's schemas. */
+    static Optional<String> missingSchemas(LinkPlan plan) {
+        LinkEntry link = plan.link();
+        Topic here = plan.image().topic(link.namespace().qualify(SchemasTopic.NAME));
+        Mirror copy = here == null ? null : here.mirror();
+        boolean isCopied =
+                copy != null && copy.origin().clusterId().equals(plan.source().id());
+        if (isCopied || !plan.source().topics().containsKey(SchemasTopic.NAME)) {
+            return Optional.empty();
+        }
+        String effect = ", so the schema registry here will not know the schema IDs in the copied records. ";
+        if (link.prefix().isEmpty()) {
+            return link.matchesTopic(SchemasTopic.NAME)
+                    ? Optional.empty()
+                    : Optional.of("the topic patterns omit _schemas" + effect + "Add it to the patterns");
+        }
+        return Optional.of("a link with a prefix does not copy _schemas under that name" + effect
+                + "Copy it with a link that has no prefix");
     }
 
     /** Returns as many warnings as fit into a response. */
@@ -157,6 +182,16 @@ record LinkWarnings(LinkPlan plan, LinkView view) {
             }
         });
         return warnings;
+    }
+
+    private String validation(MirrorTopic topic) {
+        SourceSettings settings = view.settings().get(topic.getSourceName());
+        return settings != null
+                        && TopicConfig.checksSchemaIds(settings.copied())
+                        && plan.image().formats() < TopicSetting.SCHEMA_VALIDATION.formats()
+                ? "topic " + topic.getName()
+                        + " has schema.validation=id, which is not copied until the upgrade of this cluster is finalized"
+                : "";
     }
 
     private String batchLimit(MirrorTopic topic) {

@@ -85,7 +85,7 @@ final class TopicSync {
         SourceSettings found = settings.get(topic.name());
         if (found != null) {
             MirrorRequest request = new MirrorRequest(
-                    plan.link(), plan.origin(topic), LinkPlan.placement(topic), LinkPlan.initialShape(topic, found));
+                    plan.link(), plan.origin(topic), LinkPlan.placement(topic), plan.initialShape(topic, found));
             creations.add(new Step<>(
                     topic.name(), request, "created the mirror, with " + topic.partitions() + " partition(s)"));
         }
@@ -136,7 +136,7 @@ final class TopicSync {
         if (from == null || !topic.mode().isMirroring() || plan.link().paused()) {
             return;
         }
-        Shape shape = LinkPlan.nextShape(topic, from, settings.get(name));
+        Shape shape = plan.nextShape(topic, from, settings.get(name));
         if (shape != null) {
             updates.add(new Step<>(
                     name, new MirrorUpdate(topic, shape), "copied a change of its partitions, settings or epochs"));

@@ -109,9 +109,11 @@ final class LinkPlanTest {
     void theEpochBaseIsRaisedWhenHalfOfItsMarginIsUsedUp() {
         assertThat(topic.partitions().get(0).epochBase()).isEqualTo(1_000_003);
 
-        assertThat(LinkPlan.nextShape(topic, source("orders", SOURCE_ID, 1, 500_003, null), WEEK))
+        assertThat(new LinkPlan(LINK, image, cluster())
+                        .nextShape(topic, source("orders", SOURCE_ID, 1, 500_003, null), WEEK))
                 .isNull();
-        assertThat(LinkPlan.nextShape(topic, source("orders", SOURCE_ID, 1, 500_004, null), null))
+        assertThat(new LinkPlan(LINK, image, cluster())
+                        .nextShape(topic, source("orders", SOURCE_ID, 1, 500_004, null), null))
                 .isEqualTo(new Shape(KeyRange.divide(1), Map.of(), 1_500_004));
     }
 
@@ -120,7 +122,8 @@ final class LinkPlanTest {
         SourceSettings changed =
                 new SourceSettings(Map.of("retention.millis", "1000", "local.retention.bytes", "5"), Map.of());
 
-        assertThat(LinkPlan.nextShape(topic, source("orders", SOURCE_ID, 2, 3, null), changed))
+        assertThat(new LinkPlan(LINK, image, cluster())
+                        .nextShape(topic, source("orders", SOURCE_ID, 2, 3, null), changed))
                 .isEqualTo(new Shape(KeyRange.divide(2), Map.of("retention.millis", "1000"), 1_000_003));
     }
 

@@ -56,7 +56,12 @@ final class Links {
         Mirror.Origin origin = new Mirror.Origin("a", source.id(), source.name());
         return after(
                 linked,
-                MirrorCommands.create(ID, "old", origin, Placement.MODULO, LinkPlan.initialShape(source, WEEK)));
+                MirrorCommands.create(
+                        ID,
+                        "old",
+                        origin,
+                        Placement.MODULO,
+                        new LinkPlan(LINK, linked, cluster(source)).initialShape(source, WEEK)));
     }
 
     /** Returns the image after the command, and after the shards have applied it. */

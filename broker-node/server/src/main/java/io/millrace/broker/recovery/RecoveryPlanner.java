@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 /** Computes the {@link RecoveryPlan}. Pure, so the same input gives the same plan on every survivor and after a crash. */
 final class RecoveryPlanner {
     /** Leader epochs rise with the term, and must exceed those of all elections and moves that the survivor has missed. */
-    static final long TERM_GAP = 100_000;
+    static final long TERM_GAP = RecoveryChanges.TERM_GAP;
 
     /** No other replica may be able to continue the log of the recovered one. */
     static final long INDEX_GAP = 1L << 32;

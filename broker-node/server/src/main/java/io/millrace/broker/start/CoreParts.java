@@ -40,6 +40,7 @@ import io.millrace.broker.produce.BatchLimits;
 import io.millrace.broker.produce.DiskSpace;
 import io.millrace.broker.produce.JointRecords;
 import io.millrace.broker.produce.PlainRecords;
+import io.millrace.broker.produce.SchemaValidation;
 import io.millrace.broker.produce.ValidationThreads;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.DeadLetters;
@@ -168,6 +169,7 @@ public record CoreParts(
                 diskSpace(host),
                 role.fullDisks(),
                 validation,
+                new SchemaValidation(nanos),
                 environment.time(),
                 nanos,
                 metrics.times("millrace.produce", "Time from the arrival of a batch to its acknowledgement"));

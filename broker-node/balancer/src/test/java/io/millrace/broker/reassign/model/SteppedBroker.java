@@ -78,7 +78,7 @@ public final class SteppedBroker {
         Admission admission = new Admission(1 << 30, 1 << 30, Duration.ofMinutes(1));
         DiskSpace space = new DiskSpace(() -> 1L << 40, 0, member.id(), node);
         Appends appends =
-                new Appends(partitions, null, null, space, new FullDisks(node), null, time, node, nanos -> {});
+                new Appends(partitions, null, null, space, new FullDisks(node), null, null, time, node, nanos -> {});
         var services = new Reassignments.Services(
                 member.metadata(),
                 node.router(),

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
 import io.millrace.broker.metadata.image.QueuePolicy;
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.MetadataTerm;
@@ -323,7 +324,8 @@ public record QueueAdmin(
                     .asException();
         }
         if (!settings.deadLetterTopic().isEmpty()) {
-            var unused = partitions.topic(caller, settings.deadLetterTopic());
+            SchemasTopic.requireUnowned(
+                    partitions.topic(caller, settings.deadLetterTopic()), "use the topic for dead letters");
         }
     }
 

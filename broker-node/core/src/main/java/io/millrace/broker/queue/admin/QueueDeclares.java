@@ -8,6 +8,7 @@ import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.SharedChanges;
 import io.millrace.broker.metadata.topic.QueueDrain;
@@ -107,6 +108,7 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
     private CompletableFuture<?> delete(Caller caller, Named known, QueueAdmin.DeadCount dead, long deadlineNanos) {
         Topic topic = known.topic();
         QueueAdmin.checkDraining(caller, Operation.DELETE, known);
+        SchemasTopic.requireUnowned(topic, "delete the topic");
         QueueAdmin.requireNoDead(known, dead.get());
         if (topic.queues().values().stream()
                 .anyMatch(other -> !other.id().equals(known.queue().id()))) {

@@ -83,6 +83,9 @@ public final class QueueChanges {
         if (topic == null || known == null) {
             return new Outcome.Unchanged();
         }
+        if (SchemasTopic.isOwned(topic)) {
+            return new Outcome.Refused(SchemasTopic.refusal("delete the topic"));
+        }
         if (topic.queues().size() != 1 || topic.partitions().size() != 1 || topic.state() != Topic.State.LIVE) {
             return refused(
                     ErrorCode.INVALID_REQUEST,

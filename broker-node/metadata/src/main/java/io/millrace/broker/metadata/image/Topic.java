@@ -265,6 +265,7 @@ public record Topic(
         return copy().id(nextId)
                 .namespace(nextName.namespace())
                 .name(nextName.name())
+                .config(SchemasTopic.settingsOfCopy(nextName.name(), config))
                 .features(nextId.equals(id) ? features : featuresWith(Feature.FORMER_ID.stored + id))
                 .build();
     }

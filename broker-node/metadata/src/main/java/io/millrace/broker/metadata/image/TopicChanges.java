@@ -88,6 +88,10 @@ public final class TopicChanges {
         if (wanted.partitions() < 1) {
             return Outcome.refused(ErrorCode.INVALID_REQUEST, resource, "A topic must have at least one partition.");
         }
+        Fault ownerFault = SchemasTopic.ownerFault(wanted.name(), wanted.partitions(), wanted.config());
+        if (ownerFault != null) {
+            return new Outcome.Refused(ownerFault);
+        }
         if (wanted.replication() < 1 || wanted.replication() > image.replication()) {
             return Outcome.refused(
                     ErrorCode.REPLICATION_UNSUPPORTED,
@@ -236,6 +240,9 @@ public final class TopicChanges {
                     topic.resource(),
                     "The topic is being restored from a backup. Wait for the restore, or cancel it.");
         }
+        if (topic.state() == Topic.State.LIVE && SchemasTopic.isOwned(topic)) {
+            return new Outcome.Refused(SchemasTopic.refusal("delete the topic"));
+        }
         return topic.state() == Topic.State.DELETING
                 ? new Outcome.Unchanged()
                 : Outcome.changed(image.withTopic(topic.withState(Topic.State.DELETING)));
@@ -294,6 +301,10 @@ public final class TopicChanges {
                 return followsSource(topic, "the setting " + setting.key());
             }
         }
+        Fault fault = SchemasTopic.changeFault(topic, next.config());
+        if (fault != null) {
+            return new Outcome.Refused(fault);
+        }
         return next.equals(topic) ? new Outcome.Unchanged() : Outcome.changed(image.withTopic(next));
     }
 
@@ -322,6 +333,9 @@ public final class TopicChanges {
         Topic topic = image.topic(id);
         if (topic == null || topic.state() == Topic.State.DELETING) {
             return unknown(id);
+        }
+        if (SchemasTopic.isOwned(topic)) {
+            return new Outcome.Refused(SchemasTopic.refusal("add partitions"));
         }
         return topic.mode().isMirrored()
                 ? followsSource(topic, "its partitions")

@@ -20,6 +20,8 @@ import java.util.stream.Stream;
  * @param idWindowMillis time for which a message id is stored; 0: message ids are ignored
  * @param retention how long records are kept: {@link TopicRetention}
  * @param offloads whether records may be offloaded; if not, offloaded ones are recalled
+ * @param checksSchemaIds whether values must begin with a registered schema ID
+ * @param schemasOwner the registry that writes the {@link SchemasTopic}
  */
 public record TopicConfig(
         int maxBatchBytes,
@@ -28,7 +30,9 @@ public record TopicConfig(
         CleanupConfig cleanup,
         Retention retention,
         Tiering tiering,
-        boolean offloads) {
+        boolean offloads,
+        boolean checksSchemaIds,
+        String schemasOwner) {
     /** The name of the limit in the fault for a batch that is too large. */
     public static final String MAX_BATCH_BYTES = TopicSetting.MAX_BATCH_BYTES.key();
 
@@ -96,7 +100,14 @@ public record TopicConfig(
                 Tiering.effective(set),
                 set.containsKey(TopicSetting.OFFLOAD.key())
                         ? TopicSetting.OFFLOAD.text(set).equals("on")
-                        : offloads);
+                        : offloads,
+                checksSchemaIds(set),
+                TopicSetting.SCHEMAS_OWNER.text(set));
+    }
+
+    /** Returns whether a topic with these stored settings requires schema IDs. */
+    public static boolean checksSchemaIds(Map<String, String> set) {
+        return TopicSetting.SCHEMA_VALIDATION.text(set).equals("id");
     }
 
     /** Returns the effective clock of timestamps where {@code set} was set. */
@@ -123,6 +134,8 @@ public record TopicConfig(
             case UNCONSUMED_MILLIS -> TopicRetention.text(retention.unconsumedMillis());
             case RETENTION_BYTES -> TopicRetention.text(retention.bytes());
             case RETENTION_MILLIS -> TopicRetention.text(retention.millis());
+            case SCHEMA_VALIDATION -> checksSchemaIds ? "id" : "off";
+            case SCHEMAS_OWNER -> schemasOwner;
             case TIMESTAMP_TYPE -> timestamps.toString();
         };
     }

@@ -113,6 +113,20 @@ public enum TopicSetting {
             null,
             "Maximum age of a record, measured from its append. The default is the broker setting"
                     + " `defaults.retention-time`."),
+    SCHEMA_VALIDATION(
+            "schema.validation",
+            null,
+            new Choice(List.of("off", "id"), UnaryOperator.identity()),
+            "off",
+            "With `id`, each value must begin with the ID of a schema of the subject `TOPIC-value`. Otherwise its batch is"
+                    + " refused with `INVALID_RECORD`. Keys and tombstones are not checked. Requires formats 4."),
+    SCHEMAS_OWNER(
+            "schemas.owner",
+            null,
+            new Choice(List.of(SchemasTopic.NO_OWNER, SchemasTopic.OWNER), UnaryOperator.identity()),
+            SchemasTopic.NO_OWNER,
+            "Only for the topic `_schemas`. With `millrace`, only the built-in schema registry writes to it, and it cannot"
+                    + " be trimmed or deleted. With `none`, the registry only reads it. Requires formats 4."),
     TIMESTAMP_TYPE(
             "timestamp.type",
             "message.timestamp.type",
@@ -189,7 +203,7 @@ public enum TopicSetting {
     /** Returns the format version that a cluster needs to store this setting. */
     public int formats() {
         return switch (this) {
-            case OFFLOAD -> Formats.FOURTH;
+            case OFFLOAD, SCHEMA_VALIDATION, SCHEMAS_OWNER -> Formats.FOURTH;
             case BACKUP, LOCAL_RETENTION_BYTES, LOCAL_RETENTION_MILLIS -> Formats.THIRD;
             default -> Formats.FIRST;
         };

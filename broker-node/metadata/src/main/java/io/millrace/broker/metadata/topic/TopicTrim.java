@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.topic;
 
 import io.millrace.broker.leader.CallScope;
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Bounds;
 import io.millrace.broker.metadata.routing.CallTarget;
@@ -25,6 +26,10 @@ import org.slf4j.LoggerFactory;
 /** Raises the log starts of a topic's partitions, concurrently. Blocks. After a fault, a retry continues from there. */
 record TopicTrim(Topic topic, ShardCommands commands, long deadlineNanos) {
     private static final Logger LOG = LoggerFactory.getLogger(TopicTrim.class);
+
+    TopicTrim {
+        SchemasTopic.requireUnowned(topic, "delete records");
+    }
 
     /** Trims the partitions if all new starts are valid, and returns the new log starts. */
     SortedMap<Integer, Long> trimAll(Map<Integer, Long> wanted) {

@@ -13,6 +13,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.image.TopicConfig;
@@ -355,6 +356,8 @@ public record Topics(
             Topic topic = partitions.anyTopic(caller, deletion.name());
             Topic wanted =
                     require(deletion.id() == null || topic.id().equals(deletion.id()) ? topic : null, topic.name());
+            // The metadata would refuse it too, but only after the topic's queues were deleted.
+            SchemasTopic.requireUnowned(wanted, "delete the topic");
             if (!deletion.discardsDeadLetters()) {
                 drains.put(wanted.id(), beginDrains(caller, wanted));
             }
