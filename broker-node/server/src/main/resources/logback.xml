@@ -42,6 +42,8 @@
   <logger name="org.apache.ratis.util.JmxRegister" level="OFF"/>
   <!-- A link reports each problem with its source once. Kafka's client would log every attempt to connect. -->
   <logger name="org.apache.kafka" level="OFF"/>
+  <!-- The JSON Schema validator logs errors in a client's input, which the client already receives. -->
+  <logger name="com.networknt" level="OFF"/>
   <logger name="io.grpc" level="WARN"/>
   <logger name="io.netty" level="WARN"/>
   <!-- A client that dies with answers on the way is no news: a stack trace each at WARN. -->

@@ -1,0 +1,87 @@
+package io.millrace.schemas.avro;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.millrace.schemas.format.Budget;
+import io.millrace.schemas.format.InvalidDataException;
+import io.millrace.schemas.format.InvalidSchemaException;
+import io.millrace.schemas.format.JsonText;
+import io.millrace.schemas.format.ParsedSchema;
+import io.millrace.schemas.format.ProblemException;
+import io.millrace.schemas.format.SchemaLimits;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.avro.Schema;
+import org.jspecify.annotations.Nullable;
+
+/** An Avro schema. Its canonical text is what Java serializers send: it has only the names of referenced types. */
+public final class AvroSchema implements ParsedSchema {
+    private final Schema schema;
+    private final Map<String, Schema> referenced;
+    private final String canonicalText;
+
+    @SuppressWarnings("deprecation") // No other method prints a schema without its referenced types.
+    private AvroSchema(String text, Map<String, Schema> referenced) throws InvalidSchemaException {
+        this.schema = AvroTypes.define(text, new HashMap<>(referenced));
+        this.referenced = referenced;
+        this.canonicalText = schema.toString(referenced.values(), false);
+    }
+
+    public static AvroSchema parse(String text, Map<String, String> references) throws InvalidSchemaException {
+        String checked = SchemaLimits.checked(text, references);
+        Map<String, Schema> referenced = new HashMap<>();
+        for (Map.Entry<String, String> reference : references.entrySet()) {
+            try {
+                AvroTypes.define(reference.getValue(), referenced);
+            } catch (InvalidSchemaException e) {
+                throw e.inReference(reference.getKey());
+            }
+        }
+        AvroSchema parsed = new AvroSchema(checked, referenced);
+        SchemaLimits.checked(parsed.canonicalText, references);
+        return parsed;
+    }
+
+    @Override
+    public String canonicalText() {
+        return canonicalText;
+    }
+
+    @Override
+    public String normalizedText() {
+        try {
+            JsonNode sorted = JsonText.sorted(JsonText.readSchema(canonicalText, false), Set.of("aliases"));
+            return new AvroSchema(sorted.toString(), referenced).canonicalText;
+        } catch (InvalidSchemaException e) {
+            throw new IllegalStateException("The canonical text of a schema is invalid.", e);
+        }
+    }
+
+    @Override
+    public List<String> incompatibilitiesWith(ParsedSchema writer) {
+        return AvroCompatibility.check(schema, ((AvroSchema) writer).schema);
+    }
+
+    @Override
+    public void decode(ByteBuffer payload, JsonGenerator json) throws InvalidDataException, IOException {
+        try {
+            new AvroDecoder(payload, json).decode(schema);
+        } catch (ProblemException e) {
+            throw new InvalidDataException(e.getMessage());
+        }
+    }
+
+    @Override
+    public byte[] encode(String json, @Nullable String message) throws InvalidDataException {
+        try {
+            return AvroEncoder.encode(
+                    schema, JsonText.readValue(json), Budget.forEncoding(json, SchemaLimits.MAX_DEPTH));
+        } catch (ProblemException e) {
+            throw new InvalidDataException(e.getMessage());
+        }
+    }
+}

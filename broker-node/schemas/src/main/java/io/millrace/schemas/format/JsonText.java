@@ -1,0 +1,152 @@
+package io.millrace.schemas.format;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.millrace.text.Quote;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Reads the JSON of schemas and records, with exact numbers and bounded nesting. */
+public final class JsonText {
+    /** Arithmetic on a number takes time and memory in proportion to its exponent. */
+    private static final int MAX_EXPONENT = 1_000;
+
+    private static final Set<String> LITERALS = Set.of("default", "const", "enum", "examples");
+    private static final ObjectReader READER = new ObjectMapper(JsonFactory.builder()
+                    .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+                    .streamReadConstraints(StreamReadConstraints.builder()
+                            .maxNestingDepth(SchemaLimits.MAX_DEPTH)
+                            .build())
+                    .build())
+            .reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+            .without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES);
+
+    private JsonText() {}
+
+    /** Reads a schema, which may have comments. If it is not exact, fractions are rounded to doubles. */
+    public static JsonNode readSchema(String text, boolean isExact) throws InvalidSchemaException {
+        ObjectReader reader = isExact ? READER : READER.without(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
+        try {
+            return read(reader.with(JsonParser.Feature.ALLOW_COMMENTS), text);
+        } catch (IOException | NumberFormatException e) {
+            throw new InvalidSchemaException("The schema " + describe(e));
+        }
+    }
+
+    public static JsonNode readValue(String text) throws InvalidDataException {
+        if (text.length() > SchemaLimits.MAX_DECODED_BYTES) {
+            throw new InvalidDataException("The value exceeds " + SchemaLimits.MAX_DECODED_BYTES + " bytes.");
+        }
+        try {
+            return read(READER.with(JsonParser.Feature.STRICT_DUPLICATE_DETECTION), text);
+        } catch (IOException | NumberFormatException e) {
+            throw new InvalidDataException("The value " + describe(e));
+        }
+    }
+
+    /** Copies exactly one value. Numbers keep their spelling. */
+    public static void copy(String text, JsonGenerator json) throws InvalidDataException, IOException {
+        try (JsonParser parser = open(READER, text)) {
+            do {
+                if (parser.currentToken().isNumeric()) {
+                    json.writeNumber(parser.getText());
+                } else {
+                    json.copyCurrentEvent(parser);
+                }
+            } while (!parser.getParsingContext().inRoot() && parser.nextToken() != null);
+            requireEnd(parser);
+        } catch (JsonProcessingException e) {
+            throw new InvalidDataException("The value " + describe(e));
+        }
+    }
+
+    /** Returns a copy with sorted keys. The arrays of the given keys are also sorted, unless they are inside a literal. */
+    public static JsonNode sorted(JsonNode node, Set<String> unordered) {
+        if (node.isArray()) {
+            return JsonNodeFactory.instance
+                    .arrayNode()
+                    .addAll(node.valueStream()
+                            .map(item -> sorted(item, unordered))
+                            .toList());
+        }
+        Map<String, JsonNode> fields = new TreeMap<>();
+        node.forEachEntry((key, value) -> {
+            JsonNode copy = sorted(value, LITERALS.contains(key) ? Set.of() : unordered);
+            if (unordered.contains(key) && copy instanceof ArrayNode array) {
+                Map<String, JsonNode> items = new TreeMap<>();
+                array.forEach(item -> items.put(item.toString(), item));
+                array.removeAll().addAll(items.values());
+            }
+            fields.put(key, copy);
+        });
+        return node.isObject() ? new ObjectNode(JsonNodeFactory.instance, fields) : node;
+    }
+
+    /** Returns a short form of a value for a message. */
+    public static String quote(JsonNode value) {
+        return switch (value.getNodeType()) {
+            case ARRAY -> "an array";
+            case OBJECT -> "an object";
+            case MISSING -> "nothing";
+            case STRING -> Quote.of(value.asText());
+            default -> value.asText();
+        };
+    }
+
+    public static boolean isStringArray(JsonNode node) {
+        return node.isArray() && node.valueStream().allMatch(JsonNode::isTextual);
+    }
+
+    private static JsonNode read(ObjectReader reader, String text) throws IOException {
+        try (JsonParser parser = open(reader, text)) {
+            JsonNode tree = reader.readTree(parser);
+            requireEnd(parser);
+            checkExponents(tree);
+            return tree;
+        }
+    }
+
+    private static JsonParser open(ObjectReader reader, String text) throws IOException {
+        JsonParser parser = reader.createParser(SchemaLimits.withoutByteOrderMark(text));
+        if (parser.nextToken() == null) {
+            throw new JsonParseException(parser, "it is empty");
+        }
+        return parser;
+    }
+
+    private static void requireEnd(JsonParser parser) throws IOException {
+        if (parser.nextToken() != null) {
+            throw new JsonParseException(parser, "more text follows its end");
+        }
+    }
+
+    private static void checkExponents(JsonNode node) {
+        if (node.isBigDecimal() && Math.abs((long) node.decimalValue().scale()) > MAX_EXPONENT) {
+            throw new NumberFormatException("the exponent of " + node + " is beyond " + MAX_EXPONENT);
+        }
+        node.forEach(JsonText::checkExponents);
+    }
+
+    private static String describe(Exception failure) {
+        if (failure instanceof JsonParseException e) {
+            return "is not valid JSON at line " + e.getLocation().getLineNr() + ", column "
+                    + e.getLocation().getColumnNr() + ": "
+                    + e.getOriginalMessage().replaceFirst(" \\([^(]*\\[Source.*|: enable `.*", "") + ".";
+        }
+        return "exceeds a limit: " + String.valueOf(failure.getMessage()).replaceFirst(", from `.*`", "") + ".";
+    }
+}
