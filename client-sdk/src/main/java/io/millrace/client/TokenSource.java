@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import io.millrace.text.Utf8Text;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ sealed interface TokenSource extends Supplier<String> {
         @Override
         public String get() {
             try {
-                return Files.readString(file).trim();
+                return Utf8Text.decode(Files.readAllBytes(file)).trim();
             } catch (IOException e) {
                 throw new UncheckedIOException("cannot read the token file " + file + ": " + e, e);
             }

@@ -27,7 +27,7 @@ public final class Pem {
 
     /** Returns all certificates of a file, in its order; at least one. The file may also contain a key. */
     public static List<X509Certificate> certificates(byte[] file) throws CertificateException {
-        String others = BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1))
+        String others = BLOCK.matcher(characters(file))
                 .replaceAll(
                         block -> block.group(1).endsWith(KEY) || block.group(1).equals("EC PARAMETERS") ? "" : "$0");
         Collection<? extends java.security.cert.Certificate> found = others.isBlank()
@@ -42,13 +42,22 @@ public final class Pem {
 
     /** Returns the first private key of a file: PKCS #8, PKCS #1 or SEC1, not encrypted, of type EC or RSA. */
     public static PrivateKey key(byte[] file) throws GeneralSecurityException {
-        Matcher blocks = BLOCK.matcher(new String(file, StandardCharsets.ISO_8859_1));
+        Matcher blocks = BLOCK.matcher(characters(file));
         while (blocks.find()) {
             if (blocks.group(1).endsWith(KEY)) {
                 return key(pkcs8(blocks.group(1), blocks.group(2)));
             }
         }
         throw new InvalidKeySpecException("no PEM private key found");
+    }
+
+    /** Returns one character for each byte. Concatenated files can have a byte order mark before each block. */
+    private static String characters(byte[] file) throws CertificateException {
+        String text = new String(file, StandardCharsets.ISO_8859_1);
+        if (!text.contains("-----BEGIN") && text.replace("\0", "").contains("-----BEGIN")) {
+            throw new CertificateException("the PEM file is UTF-16 text. Save it as UTF-8");
+        }
+        return text.replace("\u00ef\u00bb\u00bf-----", "-----");
     }
 
     private static PKCS8EncodedKeySpec pkcs8(String type, String content) throws InvalidKeySpecException {

@@ -105,6 +105,12 @@ final class PemTest {
         for (String file : new String[] {key + Pem.text(certificate), Pem.text(certificate) + key}) {
             assertThat(Identity.read(bytes(file), bytes(file)).chain()).containsExactly(certificate);
         }
+        String marked = ("\uFEFF" + Pem.text(certificate) + "\uFEFF" + key).replaceAll("\\R", "\r\n");
+        byte[] utf8 = marked.getBytes(StandardCharsets.UTF_8);
+        assertThat(Identity.read(utf8, utf8).chain()).containsExactly(certificate);
+        byte[] utf16 = marked.getBytes(StandardCharsets.UTF_16LE);
+        assertThatThrownBy(() -> Pem.certificates(utf16)).hasMessageContaining("Save it as UTF-8");
+        assertThatThrownBy(() -> Pem.key(utf16)).hasMessageContaining("Save it as UTF-8");
         assertThat(Pem.certificates(certificate.getEncoded())).as("DER").containsExactly(certificate);
         assertThatThrownBy(() -> Pem.certificates(bytes(key))).hasMessageContaining("no PEM certificate");
     }

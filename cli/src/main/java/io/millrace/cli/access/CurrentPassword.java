@@ -4,7 +4,6 @@ import io.millrace.cli.command.Terminal;
 import io.millrace.client.Access;
 import java.io.Console;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -22,14 +21,15 @@ final class CurrentPassword {
      *
      * @param caller the user of the command
      */
-    String read(Terminal terminal, Access.Identity caller) throws IOException {
+    Password read(Terminal terminal, Access.Identity caller) throws IOException {
         if (file != null) {
-            return PasswordOptions.firstLine(Files.readString(file));
+            return Password.firstLineOf(file);
         }
         Console console = terminal.inIsTerminal() ? System.console() : null;
-        return console == null || !isNeeded(caller)
-                ? ""
-                : PasswordOptions.ask(console, "Current password for " + caller.name() + ": ");
+        return new Password(
+                console == null || !isNeeded(caller)
+                        ? ""
+                        : PasswordOptions.ask(console, "Current password for " + caller.name() + ": "));
     }
 
     static boolean isNeeded(Access.Identity caller) {

@@ -38,7 +38,8 @@ public final class LoginCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
-        Access.Login login = client.access().login(user, password.read(terminal, user, false));
+        Access.Login login = password.read(terminal, user, false)
+                .authenticate(terminal, text -> client.access().login(user, text));
         file(terminal).set(connection.target(terminal).bootstrap(), login.token());
         printError("logged in as " + user + " until " + login.expires());
         if (connection.namesLogin(terminal)) {

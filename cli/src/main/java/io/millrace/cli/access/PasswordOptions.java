@@ -3,12 +3,8 @@ package io.millrace.cli.access;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Terminal;
-import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -23,24 +19,19 @@ final class PasswordOptions {
     private @Nullable Path file;
 
     /** @param isNew whether to ask twice */
-    String read(Terminal terminal, String user, boolean isNew) throws IOException {
+    Password read(Terminal terminal, String user, boolean isNew) throws IOException {
         if (file != null) {
-            return firstLine(Files.readString(file));
+            return Password.firstLineOf(file);
         }
         Console console = terminal.inIsTerminal() ? System.console() : null;
         if (console == null) {
-            String line = new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8)).readLine();
-            return line == null ? "" : line;
+            return Password.firstLineOf(terminal.in());
         }
         String password = ask(console, "Password for " + user + ": ");
         if (isNew && !ask(console, "Confirm password: ").equals(password)) {
             throw new CliException(ExitCode.USAGE, "the passwords do not match");
         }
-        return password;
-    }
-
-    static String firstLine(String text) {
-        return text.lines().findFirst().orElse("");
+        return new Password(password);
     }
 
     static String ask(Console console, String question) {

@@ -4,6 +4,7 @@ import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.client.Access;
 import io.millrace.client.MillraceClient;
+import io.millrace.text.Utf8Text;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +47,7 @@ final class RulesTestCommand extends ClientCommand {
     protected void check() {
         List<String> lines;
         try {
-            lines = Files.readAllLines(file);
+            lines = Utf8Text.decode(Files.readAllBytes(file)).lines().toList();
         } catch (IOException e) {
             throw usage("cannot read " + file + ": " + e);
         }

@@ -52,9 +52,10 @@ final class TokenCreateCommand extends ClientCommand {
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
         Access.Identity caller = client.access().whoAmI();
-        String proof = current.read(terminal, caller);
+        Password proof = current.read(terminal, caller);
+        Duration validity = lifetime == null ? Duration.ofDays(days) : lifetime;
         Access.Login token =
-                client.access().createToken(user, name, lifetime == null ? Duration.ofDays(days) : lifetime, proof);
+                proof.authenticate(terminal, text -> client.access().createToken(user, name, validity, text));
         print(token.token());
         printError("valid until " + token.expires());
         if (proof.isEmpty() && CurrentPassword.isNeeded(caller)) {

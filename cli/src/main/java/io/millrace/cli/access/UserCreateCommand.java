@@ -60,7 +60,11 @@ final class UserCreateCommand extends ClientCommand {
         boolean hasPassword = method == Access.Method.PASSWORD && !isWithoutPassword;
         client.access()
                 .createUser(
-                        name, method, hasPassword ? password.read(terminal, name, true) : null, roles, isAdministrator);
+                        name,
+                        method,
+                        hasPassword ? password.read(terminal, name, true).asNew() : null,
+                        roles,
+                        isAdministrator);
         print("created user " + name);
         return ExitCode.OK;
     }

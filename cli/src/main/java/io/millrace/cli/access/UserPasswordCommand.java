@@ -24,8 +24,12 @@ final class UserPasswordCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
-        String proof = current.read(terminal, client.access().whoAmI());
-        client.access().changePassword(name, password.read(terminal, name, true), proof);
+        Password proof = current.read(terminal, client.access().whoAmI());
+        String changed = password.read(terminal, name, true).asNew();
+        var unused = proof.authenticate(terminal, text -> {
+            client.access().changePassword(name, changed, text);
+            return true;
+        });
         print("changed the password of " + name);
         return ExitCode.OK;
     }

@@ -10,6 +10,8 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.TlsConfig;
 import io.millrace.text.Durations;
+import io.millrace.text.Utf8Text;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -144,7 +146,7 @@ public final class ConnectionOptions {
         }
         try {
             if (file != null) {
-                var unused = Files.readString(file); // the message of this method says more
+                var unused = Utf8Text.decode(Files.readAllBytes(file)); // the message of this method says more
                 return builder -> builder.tokenFile(file);
             }
             TokenFile logins = TokenFile.of(terminal.environment());
@@ -152,6 +154,8 @@ public final class ConnectionOptions {
             AdminTokenFile local = found.local();
             String token = login != null ? login : local == null ? "" : local.token();
             return builder -> builder.token(token);
+        } catch (CharConversionException e) {
+            throw new CliException(ExitCode.FAILURE, "cannot read the token: " + e.getMessage(), e);
         } catch (IOException e) {
             throw new CliException(ExitCode.FAILURE, "cannot read the token: " + e, e);
         }

@@ -1,8 +1,10 @@
 package io.millrace.cli.context;
 
 import io.millrace.client.TlsConfig;
+import io.millrace.text.Utf8Text;
 import java.io.IOException;
 import java.io.Reader;
+import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -45,7 +47,7 @@ public record ContextFile(Path folder) {
     public Contexts read() throws IOException {
         Path path = folder.resolve(NAME);
         Properties lines = new Properties();
-        try (Reader reader = Files.newBufferedReader(path)) {
+        try (Reader reader = new StringReader(Utf8Text.decode(Files.readAllBytes(path)))) {
             lines.load(reader);
         } catch (NoSuchFileException e) {
             return Contexts.NONE;

@@ -1,7 +1,9 @@
 package io.millrace.cli.context;
 
+import io.millrace.text.Utf8Text;
 import java.io.IOException;
 import java.io.Reader;
+import java.io.StringReader;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -50,7 +52,7 @@ public record TokenFile(Path folder) {
     private Properties read() throws IOException {
         Path path = folder.resolve(NAME);
         Properties tokens = new Properties();
-        try (Reader reader = Files.newBufferedReader(path)) {
+        try (Reader reader = new StringReader(Utf8Text.decode(Files.readAllBytes(path)))) {
             tokens.load(reader);
         } catch (NoSuchFileException e) {
             return tokens;

@@ -5,6 +5,7 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.LinkQuery;
+import io.millrace.text.Utf8Text;
 import io.millrace.time.Time;
 import java.io.IOException;
 import java.io.InputStream;
@@ -76,7 +77,7 @@ public record SourceFiles(@Nullable Path directory, SourceConnector connector, T
                 throw invalid(name, "The file " + file + " is UTF-16 or binary. Save it as UTF-8.");
             }
             // A byte order mark would become part of the first key, which may be the one that enables TLS.
-            properties.load(new StringReader(text.startsWith("\uFEFF") ? text.substring(1) : text));
+            properties.load(new StringReader(Utf8Text.withoutByteOrderMark(text)));
         } catch (IOException e) {
             throw invalid(name, "The file " + file + " cannot be read (" + e + "). Check its permissions.");
         } catch (IllegalArgumentException e) {

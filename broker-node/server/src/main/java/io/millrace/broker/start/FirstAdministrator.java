@@ -13,7 +13,8 @@ import io.millrace.broker.login.Logins;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
-import java.nio.charset.StandardCharsets;
+import io.millrace.text.Utf8Text;
+import java.io.CharConversionException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -70,9 +71,11 @@ record FirstAdministrator(String name, ConfiguredFile file) {
 
     /** Returns the only line of the file, without a byte order mark. No error message contains a part of it. */
     String password() {
-        String text = new String(file.read(MAX_BYTES), StandardCharsets.UTF_8).replaceFirst("^\uFEFF", "");
-        if (text.contains("\uFFFD") || text.contains("\0")) {
-            throw file.refused("The file is not UTF-8 text. Save it as UTF-8.");
+        String text;
+        try {
+            text = Utf8Text.decode(file.read(MAX_BYTES));
+        } catch (CharConversionException e) {
+            throw file.refused(String.valueOf(e.getMessage()));
         }
         if (text.isBlank()) {
             throw file.refused("The file is empty. Write the password into it.");
