@@ -12,6 +12,7 @@ import io.millrace.broker.process.Systemd;
 import io.millrace.broker.start.BackgroundWork;
 import io.millrace.broker.start.BalanceParts;
 import io.millrace.broker.start.ClusterRole;
+import io.millrace.broker.start.ConsoleUrl;
 import io.millrace.broker.start.CoreParts;
 import io.millrace.broker.start.DeclaredResources;
 import io.millrace.broker.start.Host;
@@ -168,6 +169,15 @@ public final class Broker implements RunningBroker {
     @Override
     public int httpPort() {
         return host.ops().port();
+    }
+
+    @Override
+    public String consoleUrl() {
+        return ConsoleUrl.of(
+                host.config().listen().host(),
+                host.config().listen().reachedAt(),
+                httpPort(),
+                host.tls().isRequired());
     }
 
     @Override

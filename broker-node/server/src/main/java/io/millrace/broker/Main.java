@@ -6,6 +6,7 @@ import io.millrace.broker.command.InspectCommand;
 import io.millrace.broker.command.RecoverCommand;
 import io.millrace.broker.config.ConfigLoader;
 import io.millrace.broker.config.ThisJvm;
+import io.millrace.broker.ops.BuildVersion;
 import io.millrace.broker.process.CpuUsage;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.process.ExitCode;
@@ -26,6 +27,7 @@ import java.security.SecureRandom;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -81,6 +83,7 @@ public final class Main {
     private static Environment environment() {
         bridgeLogging();
         OutOfMemoryExit.install();
+        LoggerFactory.getLogger(Main.class).info("Starting Millrace {}", BuildVersion.text());
         JvmSummary.log();
         RandomGenerator random = () -> ThreadLocalRandom.current().nextLong();
         return new Environment(

@@ -200,6 +200,7 @@ public final class BrokerCommand implements Callable<Integer> {
     private void announce(RunningBroker broker, BrokerConfig config) {
         List<OpenPort> ports = ports(broker, config);
         out().println(readyLine(ports, broker.clusterId()));
+        out().println("Console: " + broker.consoleUrl());
         String login = broker.firstLogin();
         if (login != null) {
             out().print(login);

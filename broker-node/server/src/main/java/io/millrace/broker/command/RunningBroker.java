@@ -15,6 +15,8 @@ public interface RunningBroker extends AutoCloseable {
 
     int httpPort();
 
+    String consoleUrl();
+
     /** Returns the ports for clients: gRPC, HTTP, and those of the front ends. */
     List<OpenPort> clientPorts();
 

@@ -40,10 +40,7 @@ public final class JvmSummary {
             return "none (interpreter only)";
         }
         return switch (level) {
-            case "1", "2", "3" ->
-                "C1 only, which suits short trials. A long-running broker needs a third less CPU time with the"
-                        + " optimizing compiler: set MILLRACE_JVM_PROFILE=service, and do not set"
-                        + " -XX:TieredStopAtLevel";
+            case "1", "2", "3" -> "C1 only (for a long-running broker, set MILLRACE_JVM_PROFILE=service)";
             case "4" -> "optimizing (C2)";
             default -> UNKNOWN;
         };

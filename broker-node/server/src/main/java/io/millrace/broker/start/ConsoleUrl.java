@@ -1,0 +1,19 @@
+package io.millrace.broker.start;
+
+import java.util.List;
+
+/** The address at which the operator of a broker opens its console. */
+public final class ConsoleUrl {
+    private ConsoleUrl() {}
+
+    /** The console of an unsecured broker is by default available only on its machine, so its advertised host is not used. */
+    public static String of(String boundHost, String advertisedHost, int port, boolean isSecured) {
+        String host = isSecured ? advertisedHost : boundHost;
+        if (List.of("0.0.0.0", "::", "[::]").contains(host)) {
+            host = "localhost";
+        } else if (host.contains(":") && !host.startsWith("[")) {
+            host = "[" + host + "]";
+        }
+        return (isSecured ? "https://" : "http://") + host + ":" + port + "/";
+    }
+}
