@@ -1,9 +1,9 @@
 package io.millrace.cli;
 
+import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ErrorReport;
 import io.millrace.cli.command.ExitCode;
-import io.millrace.cli.command.ExitCodes;
 import io.millrace.cli.command.Terminal;
 import io.millrace.cli.command.TerminalCommand;
 import io.millrace.cli.output.Legible;
@@ -44,7 +44,7 @@ public final class Main {
 
     /** Runs the tool and returns its exit code, without ending the process. */
     public static int run(Terminal terminal, String... args) {
-        int exitCode = commandLine(terminal).execute(args);
+        int exitCode = execute(terminal, List.of(args));
         terminal.out().flush();
         try {
             terminal.rawOut().check();
@@ -55,6 +55,17 @@ public final class Main {
             return exitCode == ExitCode.OK.number() ? ExitCode.FAILURE.number() : exitCode;
         }
         return exitCode;
+    }
+
+    private static int execute(Terminal terminal, List<String> typed) {
+        CommandLine line = commandLine(terminal);
+        List<String> arguments;
+        try {
+            arguments = OptionAliases.translate(line.getCommandSpec(), ArgumentFiles.expand(typed));
+        } catch (IOException | CliException e) {
+            return failure(terminal, line.getCommand(), e, null);
+        }
+        return line.execute(arguments.toArray(String[]::new));
     }
 
     private static Terminal terminal() {
@@ -87,7 +98,8 @@ public final class Main {
         line.setUsageHelpWidth(100);
         line.setParameterExceptionHandler((error, ignored) -> usage(terminal, error));
         line.setExecutionExceptionHandler((error, failed, parsed) -> failure(terminal, root, error, parsed));
-        ExitCodes.describeIn(line);
+        line.setExpandAtFiles(false);
+        line.setHelpFactory(CommandHelp::new);
         return line;
     }
 

@@ -18,6 +18,7 @@ import io.millrace.cli.cluster.NodeLabelCommand;
 import io.millrace.cli.cluster.VerifyCommand;
 import io.millrace.cli.command.ElsewhereCommand;
 import io.millrace.cli.command.ExitCode;
+import io.millrace.cli.command.HelpSections;
 import io.millrace.cli.command.Version;
 import io.millrace.cli.connection.ConnectionCommand;
 import io.millrace.cli.definitions.DefinitionsCommand;
@@ -37,6 +38,7 @@ import io.millrace.cli.record.TailCommand;
 import io.millrace.cli.record.WorkCommand;
 import io.millrace.cli.topic.TopicCommand;
 import io.millrace.cli.transaction.TransactionCommand;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -64,8 +66,8 @@ import picocli.CommandLine.Spec;
             WorkCommand.class,
             ExchangeCommand.class,
             PolicyCommand.class,
-            ConnectionCommand.class,
             DefinitionsCommand.class,
+            ConnectionCommand.class,
             NamespaceCommand.class,
             QuotaCommand.class,
             ClusterCommand.class,
@@ -102,7 +104,7 @@ import picocli.CommandLine.Spec;
             "  millrace produce flights events.ndjson --key /origin --timestamp /date",
             "  millrace consume flights --max 10"
         })
-final class RootCommand implements Callable<Integer> {
+final class RootCommand implements Callable<Integer>, HelpSections {
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
@@ -126,6 +128,21 @@ final class RootCommand implements Callable<Integer> {
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
+
+    @Override
+    public Map<String, String> headings() {
+        return Map.of(
+                "topic",
+                "Topics and queues",
+                "exchange",
+                "AMQP",
+                "client",
+                "Operations",
+                "context",
+                "Access",
+                "inspect",
+                "Other commands");
+    }
 
     boolean debug() {
         return debug;

@@ -8,9 +8,12 @@ import io.millrace.cli.command.ZoneOption;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.StartAt;
 import io.millrace.output.StandardOutput;
+import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -54,14 +57,15 @@ class CommandLineTest {
     @ParameterizedTest
     @MethodSource("commands")
     @FullStage
-    void helpShowsExamplesAndExitCodes(List<String> path) {
+    void helpShowsExamplesAndRefersToTheCommonPart(List<String> path) {
         List<String> args = new ArrayList<>(path);
         args.add("--help");
         assertThat(run(args.toArray(String[]::new))).isZero();
         assertThat(fake.out())
                 .contains("Usage: millrace")
                 .containsPattern("Examples?:\n  (source <\\()?(.*\\| )?millrace ")
-                .contains("Exit codes:\n  0   success");
+                .contains("millrace help options")
+                .doesNotContain("0   success", "--token-file=", "--debug");
         assertThat(fake.out().lines())
                 .allSatisfy(line -> assertThat(line.length()).isLessThanOrEqualTo(100));
         assertThat(fake.err()).isEmpty();
@@ -71,8 +75,8 @@ class CommandLineTest {
     void listsEveryCommandWithOneLine() {
         assertThat(run("--help")).isZero();
         assertThat(fake.out())
-                .contains(
-                        "  demo ", "  broker ", "  topic ", "  produce ", "  consume ", "  inspect ", "  completion ");
+                .contains("  demo ", "  broker ", "  topic ", "  produce ", "  consume ", "  inspect ", "  completion ")
+                .contains("Exit codes:\n  0   success", "\nAMQP:\n  exchange ");
     }
 
     @Test
@@ -177,6 +181,9 @@ class CommandLineTest {
                 "search t --since soon                               | --since soon",
                 "queue browse q --ready --dead                       | specify one of",
                 "queue dead q --redrive --discard                    | not both",
+                "queue redrive q --exact-reason a --rate 5           | cannot be combined",
+                "queue purge q --exact-reason a --yes                | require --dead",
+                "queue purge q --dead --range 0 --reason a --yes     | cannot be combined",
                 "queue alter q                                       | at least one setting",
                 "tail t --grep (                                     | --grep: Unclosed group",
                 "produce t --format lines --key /a                   | require JSON or CSV input",
@@ -218,8 +225,8 @@ class CommandLineTest {
     void waitsAsLongAsTheClientLibrary() {
         assertThat(new ConnectionOptions().timeout())
                 .isEqualTo(ClientConfig.of("a:1").requestTimeout());
-        assertThat(run("topic", "list", "--help")).isZero();
-        assertThat(fake.out()).contains("Default: 30.");
+        assertThat(run("help", "options")).isZero();
+        assertThat(fake.out()).contains("Default: 30.", "--token-file", "--ca", "--debug");
     }
 
     @Test
@@ -249,5 +256,15 @@ class CommandLineTest {
         assertThat(run("produce", "t", folderAsFile.resolve("none").toString(), "--debug"))
                 .isEqualTo(ExitCode.NOT_FOUND.number());
         assertThat(fake.err()).contains("\tat ");
+    }
+
+    @Test
+    void aLocalClusterNamesThePortThatIsInUse() throws IOException {
+        int port = FreePorts.take(1).get(0);
+        try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            assertThat(run("cluster", "local", "--port=" + taken.getLocalPort()))
+                    .isOne();
+            assertThat(fake.err()).contains("port " + port + " is in use", "--port");
+        }
     }
 }

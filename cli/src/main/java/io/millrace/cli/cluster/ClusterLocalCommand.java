@@ -55,6 +55,12 @@ final class ClusterLocalCommand extends TerminalCommand {
         rejectIf(
                 port < 1 || port + nodes * LocalCluster.PORTS_PER_BROKER > 65_535,
                 "--port " + port + " is out of range: all broker ports must be between 1 and 65535");
+        LocalCluster.occupiedPort(nodes, port, kafka).ifPresent(occupied -> {
+            throw new CliException(
+                    ExitCode.FAILURE,
+                    "port " + occupied
+                            + " is in use, perhaps by a broker. Stop that program, or choose other ports with --port.");
+        });
         Path home = terminal.home();
         if (home == null) {
             throw new CliException(

@@ -30,7 +30,9 @@ import picocli.CommandLine.Option;
 final class ClusterSecureCommand extends ListingCommand {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    @Option(names = "--check", description = "List the clients without changing anything.")
+    @Option(
+            names = {"--check", "--dry-run"},
+            description = "List the clients without changing anything.")
     private boolean isCheck;
 
     /** The answer of one broker. */

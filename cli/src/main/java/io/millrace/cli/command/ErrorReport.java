@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,14 @@ import org.jspecify.annotations.Nullable;
  * @param hint what to do; empty if unknown
  */
 public record ErrorReport(ExitCode exitCode, String message, String hint) {
+    private static final String CLOSED = "Network closed for unknown reason";
+    /** The texts with which gRPC reports a server that accepts the connection, but does not use its protocol. */
+    private static final List<String> NOT_GRPC =
+            List.of(CLOSED, "Connection reset", "Broken pipe", "http2 exception", "Failed ALPN negotiation");
+
+    public static final String WRONG_PORT_HINT =
+            "Check that --bootstrap names the gRPC port (7070 by default), not the port of Kafka (9092),"
+                    + " AMQP (5672) or the console (7071). If it does, the broker may be restarting.";
 
     /** @param bootstrap the brokers that the command tried to connect to; {@code null} if it did not */
     public static ErrorReport of(Throwable error, @Nullable String bootstrap) {
@@ -47,7 +56,21 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
     }
 
     private static ErrorReport of(MillraceException failure, String bootstrap) {
-        String hint = switch (failure.code()) {
+        String hint = isNotGrpc(failure) ? WRONG_PORT_HINT : hintFor(failure, bootstrap);
+        if (failure.effect() == Effect.UNKNOWN) {
+            hint = (hint + " The operation may still have taken effect; check before you retry.").trim();
+        }
+        String message = text(failure).replace(CLOSED, "the server closed the connection without a gRPC response");
+        return new ErrorReport(exitCode(failure), message, hint);
+    }
+
+    /** Returns whether a server accepted the connection, and then sent no gRPC response. */
+    public static boolean isNotGrpc(MillraceException failure) {
+        return isOfConnection(failure) && NOT_GRPC.stream().anyMatch(text(failure)::contains);
+    }
+
+    private static String hintFor(MillraceException failure, String bootstrap) {
+        return switch (failure.code()) {
             case UNKNOWN_TOPIC ->
                 "List topics with 'millrace topic list', or create one with 'millrace topic create NAME'.";
             case UNKNOWN_PARTITION -> "List the partitions with 'millrace topic describe TOPIC'.";
@@ -86,10 +109,6 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             case INTERNAL -> "This is probably a bug. See the broker's log for details.";
             default -> "";
         };
-        if (failure.effect() == Effect.UNKNOWN) {
-            hint = (hint + " The operation may still have taken effect; check before you retry.").trim();
-        }
-        return new ErrorReport(exitCode(failure), text(failure), hint);
     }
 
     /** Any other unavailable resource, such as a shard or the object store, was reported by a running broker. */

@@ -1,7 +1,7 @@
 package io.millrace.cli.command;
 
 /**
- * The exit code of a command, for scripts. The numbers are part of the interface and appear in every {@code --help}.
+ * The exit code of a command, for scripts. The numbers are part of the interface and appear in {@code millrace --help}.
  */
 public enum ExitCode {
     OK(0, "success"),

@@ -34,9 +34,9 @@ public final class ZoneOption {
         return StartPoint.parse(text, this::time);
     }
 
-    /** Parses a time, and fails as {@link #place} does. */
+    /** Parses a time with or without the prefix {@code time:}, and fails as {@link #place} does. */
     public Instant time(String text) {
-        return new TimeParser(zone).parse(text, clock.instant());
+        return new TimeParser(zone).parse(text.replaceFirst("^time:", ""), clock.instant());
     }
 
     /** As {@link #place}, for operations that cannot be undone: the unit of a number is not guessed. */

@@ -2,6 +2,7 @@ package io.millrace.cli.doctor;
 
 import io.millrace.cli.cluster.BalanceReport;
 import io.millrace.cli.command.ConnectionOptions;
+import io.millrace.cli.command.ErrorReport;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.OutputOptions;
 import io.millrace.cli.command.TerminalCommand;
@@ -126,8 +127,10 @@ public final class DoctorCommand extends TerminalCommand {
                     "cluster",
                     target.origin().isEmpty() ? Verdict.WARNING : Verdict.BAD,
                     "no broker is responding at " + target.bootstrap() + ": " + e.getMessage(),
-                    "Start a broker with 'millrace broker --data DIR', or specify another with --bootstrap"
-                            + " or --context."));
+                    ErrorReport.isNotGrpc(e)
+                            ? ErrorReport.WRONG_PORT_HINT
+                            : "Start a broker with 'millrace broker --data DIR', or specify another with --bootstrap"
+                                    + " or --context."));
         }
         if (!target.forward()) {
             cluster.brokers().stream()

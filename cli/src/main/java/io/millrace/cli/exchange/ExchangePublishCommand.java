@@ -7,7 +7,10 @@ import io.millrace.cli.command.WholeInput;
 import io.millrace.client.MillraceClient;
 import io.millrace.management.ExchangeMessage;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,20 +31,30 @@ final class ExchangePublishCommand extends ClientCommand {
     @Mixin
     private MessageOptions message = new MessageOptions();
 
-    @Option(names = "--body", paramLabel = "TEXT", description = "Message body. Default: standard input, unchanged.")
+    @Option(
+            names = "--body",
+            paramLabel = "TEXT",
+            description = "Message body, or @FILE for the content of a file. Default: standard input, unchanged.")
     private @Nullable String body;
+
+    @Option(
+            names = "--body-file",
+            paramLabel = "FILE",
+            description = "File with the message body, which is sent unchanged.")
+    private @Nullable Path bodyFile;
 
     @Override
     protected void check() {
-        rejectIf(body == null && terminal.inIsTerminal(), "specify --body, or redirect the standard input");
+        rejectIf(body != null && bodyFile != null, "specify only one message body");
+        rejectIf(
+                body == null && bodyFile == null && terminal.inIsTerminal(),
+                "specify --body, or redirect the standard input");
         rejectIf(!message.problem().isEmpty(), message.problem());
     }
 
     @Override
     protected ExitCode run(MillraceClient client) throws IOException {
-        byte[] bytes = body == null
-                ? WholeInput.bytes("the standard input", terminal.in())
-                : body.getBytes(StandardCharsets.UTF_8);
+        byte[] bytes = readBody();
         if (!client.exchanges()
                 .publish(new ExchangeMessage(message.exchange, message.key, message.properties.fields(), bytes))) {
             throw new CliException(
@@ -50,5 +63,21 @@ final class ExchangePublishCommand extends ClientCommand {
         }
         print("published 1 message");
         return ExitCode.OK;
+    }
+
+    private byte[] readBody() throws IOException {
+        if (bodyFile != null) {
+            try (InputStream in = Files.newInputStream(bodyFile)) {
+                return WholeInput.bytes(bodyFile.toString(), in);
+            }
+        }
+        if (body == null) {
+            return WholeInput.bytes("the standard input", terminal.in());
+        }
+        if (body.startsWith("@")) {
+            printError(
+                    "No file was read: the body is the text that begins with @. To require a file, use --body-file.");
+        }
+        return body.getBytes(StandardCharsets.UTF_8);
     }
 }

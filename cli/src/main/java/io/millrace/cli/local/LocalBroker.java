@@ -79,7 +79,7 @@ final class LocalBroker {
         this.command = List.copyOf(full);
     }
 
-    private static int kafkaPort(int port) {
+    static int kafkaPort(int port) {
         return port + 5;
     }
 

@@ -3,12 +3,16 @@ package io.millrace.cli.local;
 import io.millrace.cli.output.Style;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * The broker processes of a cluster on this machine: started together, with one common output, and stopped together.
@@ -61,6 +65,23 @@ public final class LocalCluster {
                     seeds,
                     kafka,
                     line -> say(style.faint(id + " |") + " " + line)));
+        }
+    }
+
+    /** Returns a port that such a cluster needs and that is in use, if there is one. */
+    public static OptionalInt occupiedPort(int nodes, int firstPort, boolean kafka) {
+        return IntStream.range(0, nodes)
+                .map(node -> firstPort + node * PORTS_PER_BROKER)
+                .flatMap(first -> IntStream.range(first, LocalBroker.kafkaPort(first) + (kafka ? 1 : 0)))
+                .filter(port -> !isFree(port))
+                .findFirst();
+    }
+
+    private static boolean isFree(int port) {
+        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return socket.isBound();
+        } catch (IOException e) {
+            return false;
         }
     }
 

@@ -2,7 +2,6 @@ package io.millrace.cli.queue;
 
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
-import io.millrace.cli.command.RangeOption;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
@@ -17,11 +16,8 @@ abstract class DeadMessageCommand extends ListingCommand {
     @Parameters(paramLabel = "QUEUE", description = "Queue name.")
     protected String name = "";
 
-    @Option(names = "--reason", paramLabel = "REASON", description = "Only messages with exactly this reason.")
-    private @Nullable String reason;
-
     @Mixin
-    private RangeOption range = new RangeOption();
+    private DeadMessageOptions selected = new DeadMessageOptions();
 
     @Option(names = "--dry-run", description = "Show the affected messages without changing anything.")
     protected boolean dryRun;
@@ -57,6 +53,6 @@ abstract class DeadMessageCommand extends ListingCommand {
     }
 
     protected final QueueInspector.Selection selection(@Nullable String source) {
-        return new QueueInspector.Selection(range.ranges(), reason, source);
+        return selected.selection(source);
     }
 }

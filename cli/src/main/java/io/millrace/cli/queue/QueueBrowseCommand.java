@@ -82,10 +82,22 @@ final class QueueBrowseCommand extends ListingCommand {
             printFailed(page(client, View.DEAD).stream()
                     .map(MessagePage.Entry::browsed)
                     .toList());
+        } else if (dead) {
+            printFailed(client.queues().dead(name, max));
         } else {
-            printFailed(dead ? client.queues().dead(name, max) : client.queues().returned(name, max));
+            printFailed(client.queues().returned(name, max));
+            explainDefault(client);
         }
         return ExitCode.OK;
+    }
+
+    private void explainDefault(MillraceClient client) {
+        if (!isForScripts() || terminal.errIsTerminal()) {
+            terminal.out().flush();
+            printError(
+                    "Only messages that wait for a retry are listed. For others, use --ready, --unacked, --delayed or --dead.");
+            MessageCounts.of(client, name).ifPresent(counts -> printError("queue " + name + ": " + counts));
+        }
     }
 
     private List<MessagePage.Entry> page(MillraceClient client, View view) {

@@ -1,6 +1,8 @@
 package io.millrace.cli.queue;
 
 import io.millrace.cli.command.CommandGroup;
+import io.millrace.cli.command.HelpSections;
+import java.util.Map;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -11,6 +13,7 @@ import picocli.CommandLine.Command;
             QueueCreateCommand.class,
             QueueDeclareCommand.class,
             QueueAlterCommand.class,
+            QueueDeleteCommand.class,
             QueueListCommand.class,
             QueueStatsCommand.class,
             QueueDescribeCommand.class,
@@ -19,16 +22,15 @@ import picocli.CommandLine.Command;
             QueueBrowseCommand.class,
             QueueGetCommand.class,
             QueueDeadCommand.class,
-            QueueReturnCommand.class,
             QueueRedriveCommand.class,
-            QueueRewindCommand.class,
-            QueuePurgeCommand.class,
+            QueueReturnCommand.class,
+            QueuePauseCommand.class,
+            QueueResumeCommand.class,
             QueueParkCommand.class,
             QueueUnparkCommand.class,
             QueuePostponeCommand.class,
-            QueuePauseCommand.class,
-            QueueResumeCommand.class,
-            QueueDeleteCommand.class
+            QueueRewindCommand.class,
+            QueuePurgeCommand.class
         },
         footer = {
             "",
@@ -41,10 +43,15 @@ import picocli.CommandLine.Command;
             "",
             "Use 'millrace work' to process the messages of a queue."
         })
-public final class QueueCommand extends CommandGroup {
+public final class QueueCommand extends CommandGroup implements HelpSections {
     public QueueCommand() {
         super(
                 "missing subcommand: expected create, declare, alter, list, stats, describe, explain, consumers,"
                         + " browse, get, dead, return, redrive, rewind, purge, park, unpark, postpone, pause, resume or delete");
+    }
+
+    @Override
+    public Map<String, String> headings() {
+        return Map.of("list", "Inspection", "dead", "Dead messages", "pause", "Delivery");
     }
 }

@@ -11,18 +11,19 @@ import picocli.CommandLine.Option;
 
 @Command(
         name = "dead",
-        header = "Count a queue's dead messages by reason, or resolve a selection.",
+        header = "Count a queue's dead messages by reason, or discard them.",
         description =
-                "Applies to the dead and expired messages that the queue keeps. For a dead-letter queue, use 'millrace queue return'.",
+                "Applies to the dead and expired messages that the queue keeps. To retry them, use 'millrace queue redrive'. For a dead-letter queue, use 'millrace queue return'.",
         footer = {
             "",
             "Examples:",
             "  millrace queue dead emails",
-            "  millrace queue dead emails --redrive --reason 'mailbox full'",
+            "  millrace queue dead emails --discard --exact-reason 'mailbox full'",
             "  millrace queue dead emails --discard --range 0:17,3:42"
         })
 final class QueueDeadCommand extends DeadMessageCommand {
-    @Option(names = "--redrive", description = "Deliver the selected messages again.")
+    /** This is the former way to redrive a selection, which scripts may still use. */
+    @Option(names = "--redrive", hidden = true)
     private boolean redrives;
 
     @Option(names = "--discard", description = "Remove the selected messages from the queue.")

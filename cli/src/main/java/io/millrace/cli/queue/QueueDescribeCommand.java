@@ -18,9 +18,22 @@ import picocli.CommandLine.Parameters;
 
 @Command(
         name = "describe",
-        header = "Show a queue's pending, dead and acknowledged message counts.",
+        header = "Show a queue's message counts, in total and by partition.",
         description = "For an AMQP queue, also shows the limits in force and the argument or policy that sets each.",
-        footer = {"", "Examples:", "  millrace queue describe emails", "  millrace queue describe emails -o json"})
+        footer = {
+            "",
+            "Columns:",
+            "  PENDING   ready and unacked messages together",
+            "  RETURNED  pending messages that were requeued",
+            "  DEAD      dead and expired messages that the queue keeps",
+            "  EXPIRED   messages that have exceeded their TTL so far",
+            "  SURPLUS   messages that have exceeded the queue's length or size limit so far",
+            "  DONE      messages that have been acknowledged so far",
+            "",
+            "Examples:",
+            "  millrace queue describe emails",
+            "  millrace queue describe emails -o json"
+        })
 final class QueueDescribeCommand extends ListingCommand {
     @Parameters(paramLabel = "QUEUE", description = "Queue name.")
     private String name = "";
@@ -72,7 +85,12 @@ final class QueueDescribeCommand extends ListingCommand {
             print(parked);
         }
         print("");
+        MessageCounts.of(client, name).ifPresent(this::print);
         print("pending " + Figures.count(pending, "message") + ", dead " + Figures.count(dead, "message"));
+        if (terminal.outIsTerminal()) {
+            printError(terminal.errStyle()
+                    .faint("PENDING: ready or unacked. RETURNED: requeued. SURPLUS: over the limit. DONE: acked."));
+        }
         return ExitCode.OK;
     }
 

@@ -2,6 +2,7 @@ package io.millrace.cli.queue;
 
 import io.millrace.cli.command.ZoneOption;
 import io.millrace.cli.output.Figures;
+import io.millrace.client.QueueInspector;
 import io.millrace.client.Queues;
 import io.millrace.client.StartAt;
 import picocli.CommandLine.Command;
@@ -41,6 +42,9 @@ final class QueuePurgeCommand extends QueueChange {
             description = "With --dead, purge only messages whose failure reason contains this text.")
     private String reason = "";
 
+    @Mixin
+    private DeadMessageOptions selected = new DeadMessageOptions();
+
     @Option(names = "--dry-run", description = "Show the number of affected messages without changing anything.")
     private boolean dryRun;
 
@@ -59,6 +63,8 @@ final class QueuePurgeCommand extends QueueChange {
             throw usage("--before: " + e.getMessage());
         }
         rejectIf(!dead && !reason.isEmpty(), "--reason requires --dead");
+        rejectIf(selected.isSet() && !dead, "--exact-reason and --range require --dead");
+        rejectIf(selected.isSet() && !reason.isEmpty(), "--exact-reason and --range cannot be combined with --reason");
         rejectIf(dead && !before.equals("end"), "--before cannot be used with --dead");
         rejectIf(dryRun == yes, "specify either --yes to purge the messages or --dry-run to count them");
     }
@@ -70,6 +76,9 @@ final class QueuePurgeCommand extends QueueChange {
     }
 
     private long purge(Queues queues) {
+        if (selected.isSet()) {
+            return selected.resolve(queues.inspect(name), QueueInspector.Action.DISCARD, dryRun);
+        }
         if (dead) {
             return dryRun ? queues.planPurgeDead(name, reason) : queues.purgeDead(name, reason);
         }

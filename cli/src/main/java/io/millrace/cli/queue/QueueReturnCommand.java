@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
             "",
             "Examples:",
             "  millrace queue return orders.dead --dry-run",
-            "  millrace queue return orders.dead --source orders --reason rejected"
+            "  millrace queue return orders.dead --source orders --exact-reason rejected"
         })
 final class QueueReturnCommand extends DeadMessageCommand {
     @Option(names = "--source", paramLabel = "QUEUE", description = "Only messages that this queue dead-lettered.")

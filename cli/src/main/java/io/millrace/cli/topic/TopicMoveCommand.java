@@ -29,7 +29,8 @@ final class TopicMoveCommand extends ClientCommand {
     @Option(
             names = {"-p", "--partition"},
             paramLabel = "N",
-            description = "Partition to move. May be repeated. Default: all.")
+            split = ",",
+            description = "Comma-separated list of partitions to move. Default: all.")
     private Set<Integer> partitions = new TreeSet<>();
 
     @Option(names = "--to-shard", required = true, paramLabel = "SHARD", description = "ID of the target shard.")

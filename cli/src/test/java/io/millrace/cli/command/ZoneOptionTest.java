@@ -36,6 +36,7 @@ class ZoneOptionTest {
             })
     void findsTheUnitOfNumbersByTheirSize(String time) {
         assertThat(parse().place("time:" + time)).isEqualTo(MORNING);
+        assertThat(StartAt.time(parse().time("time:" + time))).isEqualTo(MORNING);
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.millrace.testing.FullStage;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -54,6 +55,15 @@ final class ExhibitsTest {
                 .hasSize(20);
         assertThat(run(0, "queue browse rebookings --ready --max 1 --from 1:0 -o json"))
                 .contains("\"partition\" : 1", "--from 1:");
+        assertThat(run(0, "queue browse rebookings"))
+                .contains("Only messages that wait for a retry", "ready 120 messages");
+        assertThat(run(0, "queue describe rebookings")).contains("ready 120 messages, unacked 0 messages");
+        for (String command : List.of("queue redrive rebookings", "queue purge rebookings --dead")) {
+            assertThat(run(0, command + " --dry-run --reason seats")).contains(": 14 dead");
+            assertThat(run(0, command + " --dry-run --exact-reason seats")).contains(": 0 dead");
+            assertThat(run(0, command + " --dry-run --range 0,1,2")).contains(": 20 dead");
+        }
+        assertThat(run(0, "queue dead rebookings --reason seats")).contains(": 0 dead");
         assertThat(run(0, "queue consumers rebookings").lines()).hasSize(1);
         assertThat(run(1, "queue return rebookings")).contains("0 dead messages returned, 100 skipped");
         assertThat(run(0, "queue dead rebookings --discard --dry-run")).contains("20 dead messages would be discarded");

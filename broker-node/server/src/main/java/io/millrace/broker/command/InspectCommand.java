@@ -90,14 +90,17 @@ public final class InspectCommand implements Callable<Integer> {
                 description = "Print the records of the topic with this name or ID, instead of the report.")
         private String topic = "";
 
-        @Option(names = "--partition", paramLabel = "N", description = "Export only this partition.")
+        @Option(
+                names = {"-p", "--partition", "--partitions"},
+                paramLabel = "N",
+                description = "Export only this partition.")
         private @Nullable Integer partition;
 
         @Option(names = "--from", paramLabel = "OFFSET", description = "Export the records from this offset on.")
         private long fromOffset;
 
         @Option(
-                names = "--format",
+                names = {"-f", "-o", "--format", "--output"},
                 paramLabel = "FORMAT",
                 description = "Output format, as in millrace consume: ${COMPLETION-CANDIDATES}. Default: json.")
         private ExportFormat format = ExportFormat.JSON;

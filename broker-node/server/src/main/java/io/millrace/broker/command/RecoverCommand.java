@@ -79,7 +79,9 @@ public final class RecoverCommand implements Callable<Integer> {
     @Option(names = "--allow-empty", description = "Start a shard without a surviving replica empty.")
     private boolean allowsEmpty;
 
-    @Option(names = "--dry-run", description = "Print the plan and what may be missing, and change nothing.")
+    @Option(
+            names = {"--dry-run", "--validate-only"},
+            description = "Print the plan and what may be missing, and change nothing.")
     private boolean isDryRun;
 
     @Option(
