@@ -3,9 +3,12 @@ package io.millrace.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.cli.local.LocalCluster;
 import io.millrace.it.cluster.Installation;
+import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,20 +21,31 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of the README as they are written, on free ports instead of the default ones. Needs kcat and pika. */
+/**
+ * Runs the commands of the README and then those of the quick start as they are written, on free ports instead of the
+ * default ones. The large size includes the table of next steps. Needs kcat and pika.
+ */
 @FullStage
+@AlsoNightly
 final class ReadmeIT {
     private static final Path HOME = Path.of("..").toAbsolutePath().normalize();
-    private static final Pattern BLOCK = Pattern.compile("(?ms)^```(sh|python)\n(.*?)^```$");
+    private static final Pattern BLOCK = Pattern.compile("(?ms)^```(sh|python|console)\n(.*?)^```$");
+    private static final Pattern NEXT_STEP = Pattern.compile("(?m)^\\| [^|]+ \\| `(.+)` \\|$");
     private static final String TEST_COMMAND = "./mvnw -B verify";
 
     private final List<String> ports =
             FreePorts.take(4).stream().map(String::valueOf).toList();
     private final Map<String, String> environment = Map.of(
-            "MILLRACE_LISTEN_PORT", ports.get(0),
-            "MILLRACE_HTTP_PORT", ports.get(1),
-            "MILLRACE_KAFKA_PORT", ports.get(2),
-            "MILLRACE_AMQP_PORT", ports.get(3));
+            "MILLRACE_LISTEN_PORT",
+            ports.get(0),
+            "MILLRACE_HTTP_PORT",
+            ports.get(1),
+            "MILLRACE_KAFKA_PORT",
+            ports.get(2),
+            "MILLRACE_AMQP_PORT",
+            ports.get(3),
+            "MILLRACE_AMQP_MANAGEMENT_PORT",
+            "0");
 
     @TempDir
     Path directory;
@@ -49,20 +63,98 @@ final class ReadmeIT {
         Path log = directory.resolve("broker.log");
         Process broker = start(List.of("bash", "-c", "exec " + blocks.get(0).group(2)), environment, log);
         try {
-            await().atMost(Duration.ofMinutes(2))
-                    .untilAsserted(() -> assertThat(log).content().contains("Millrace broker is ready"));
+            awaitOutput(log, "Console: http://127.0.0.1:" + ports.get(1) + "/");
+            assertThat(Files.readAllLines(log))
+                    .filteredOn(line -> line.contains("INFO"))
+                    .first()
+                    .asString()
+                    .contains("Starting Millrace");
+            assertThat(log)
+                    .content()
+                    .contains("Millrace broker is ready: grpc 127.0.0.1:" + ports.get(0) + ", http 127.0.0.1:"
+                            + ports.get(1) + ", cluster ");
             assertThat(run(blocks.get(2))).containsOnlyOnce("tea for Ada");
             assertThat(run(blocks.get(3))).containsSubsequence("tea for Ada", "tea for Ada");
             assertThat(run(blocks.get(4))).contains("welcome, Ada");
+            runQuickStart(blocks.get(0).group(2));
         } finally {
             broker.destroyForcibly().waitFor();
         }
     }
 
+    private void runQuickStart(String runningBroker) throws Exception {
+        Files.createSymbolicLink(directory.resolve("deploy"), HOME.resolve("deploy"));
+        String page = Files.readString(HOME.resolve("docs/start/quickstart.md"));
+        List<MatchResult> blocks = BLOCK.matcher(page).results().toList();
+        assertThat(blocks).as("start, import, read, queue").hasSize(4);
+        assertThat(blocks.get(0).group(2)).startsWith("$ " + runningBroker);
+        assertThat(run(blocks.get(1))).contains("200,000");
+        List<String> session = blocks.get(2).group(2).lines().toList();
+        String epoch = "\"leaderEpoch\":\\d+";
+        assertThat(run("sh", session.get(0).substring(2)).replaceAll(epoch, ""))
+                .contains(session.get(1).replaceAll(epoch, ""));
+        assertThat(run(blocks.get(3))).contains("ada@example.com", "1 message done");
+
+        List<String> steps =
+                NEXT_STEP.matcher(page).results().map(row -> row.group(1)).toList();
+        assertThat(steps).isNotEmpty();
+        for (String step : TestSize.of(List.<String>of(), steps)) {
+            runNextStep(step);
+        }
+    }
+
+    private void runNextStep(String step) throws Exception {
+        if (step.contains("cluster local")) {
+            int port = FreePorts.take(20).stream()
+                    .filter(first -> LocalCluster.occupiedPort(3, first, false).isEmpty())
+                    .findFirst()
+                    .orElseThrow();
+            assertThat(step).as("the first broker still has the default port").contains("--port 7170");
+            runUntil(step.replace("7170", String.valueOf(port)), "Cluster of 3 brokers is ready");
+        } else if (step.contains(" tail ")) {
+            runUntil(step + " --from start", "destination");
+        } else if (step.endsWith("doctor")) {
+            // The exit code depends on the machine.
+            runUntil(step, "the brokers report no problems");
+        } else {
+            run("sh", step);
+        }
+    }
+
+    private void runUntil(String command, String expected) throws Exception {
+        Path output = Files.createTempFile(directory, "output", ".log");
+        Map<String, String> variables = Map.of(
+                "MILLRACE_BOOTSTRAP",
+                "127.0.0.1:" + ports.get(0),
+                "MILLRACE_AMQP_PORT",
+                "-1",
+                "MILLRACE_AMQP_MANAGEMENT_PORT",
+                "-1");
+        Process process = start(List.of("bash", "-c", "exec " + command), variables, output);
+        try {
+            awaitOutput(output, expected);
+        } finally {
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
+            process.destroy();
+            if (!process.waitFor(1, TimeUnit.MINUTES)) {
+                process.destroyForcibly();
+            }
+        }
+    }
+
+    private static void awaitOutput(Path output, String expected) {
+        await().atMost(Duration.ofMinutes(2))
+                .untilAsserted(() -> assertThat(output).content().contains(expected));
+    }
+
     private String run(MatchResult block) throws IOException, InterruptedException {
-        String text = block.group(2).replace(":9092", ":" + ports.get(2)).replace(":5672", ":" + ports.get(3));
+        return run(block.group(1), block.group(2));
+    }
+
+    private String run(String language, String code) throws IOException, InterruptedException {
+        String text = code.replace(":9092", ":" + ports.get(2)).replace(":5672", ":" + ports.get(3));
         List<String> command =
-                block.group(1).equals("sh") ? List.of("bash", "-ec", text) : List.of("/usr/bin/python3", "-c", text);
+                language.equals("sh") ? List.of("bash", "-ec", text) : List.of("/usr/bin/python3", "-c", text);
         Path output = directory.resolve("output.txt");
         Process process = start(command, Map.of("MILLRACE_BOOTSTRAP", "127.0.0.1:" + ports.get(0)), output);
         try {
