@@ -95,9 +95,13 @@ final class OptionAliases {
         if (command.optionsMap().containsKey(name)) {
             return hasSeparateValue ? List.of(word, rest.next()) : List.of(word);
         }
-if (hasSeparateValue) { return List.of(option.longestName(), convert(name, rest.next(), option)); }
-if (word.equals(name)) { return List.of(option.longestName()); }
-String value = word.substring(name.length()).replaceFirst("^=", "");
+        if (hasSeparateValue) {
+            return List.of(option.longestName(), convert(name, rest.next(), option));
+        }
+        if (word.equals(name)) {
+            return List.of(option.longestName());
+        }
+        String value = word.substring(name.length()).replaceFirst("^=", "");
         return List.of(option.longestName() + "=" + convert(name, value, option));
     }
 
