@@ -360,6 +360,14 @@ data-directory: /var/lib/millrace
 # Size of a new AMQP queue above which its oldest completed messages are deleted.
 #amqp.keep-done-bytes: 64MiB
 
+# Port of the schema registry's REST API, usually 8081. 0 picks a free port, and -1 disables the API. The
+# console, the CLI and the decoding of records do not need it.
+#schema-registry.port: -1
+
+# Address that the schema registry's port listens on. If empty, a secured broker uses listen.host, and any
+# other broker uses the loopback address.
+#schema-registry.host:
+
 # Whether the broker is secured. A secured broker accepts only TLS, requires every client to authenticate, and
 # accepts only broker certificates on the inter-broker ports; /livez and /readyz need no authentication. on:
 # the broker is secured. off: the broker is not secured, and any client that can reach it has full access.

@@ -19,6 +19,7 @@ import io.millrace.broker.start.Host;
 import io.millrace.broker.start.Listeners;
 import io.millrace.broker.start.MirrorParts;
 import io.millrace.broker.start.OpenWarning;
+import io.millrace.broker.start.SchemaParts;
 import io.millrace.broker.start.StorageMaintenance;
 import io.millrace.broker.start.StoreAccess;
 import io.millrace.broker.start.TieringParts;
@@ -26,6 +27,8 @@ import io.millrace.common.Threads;
 import io.millrace.error.Fault;
 import io.millrace.replication.extent.BlockSource;
 import io.millrace.replication.shard.Shard;
+import io.millrace.schemas.registry.SchemaRegistry;
+import io.millrace.schemas.rest.RegistryApi;
 import io.millrace.tiered.TieredStorage;
 import java.util.List;
 import java.util.UUID;
@@ -48,6 +51,7 @@ public final class Broker implements RunningBroker {
     private final ClusterRole.Active active;
     private final CoreParts core;
     private final TieredStorage tieredStorage;
+    private final SchemaRegistry schemas;
     private final Listeners listeners;
     private final @Nullable String firstLogin;
     private final CompletableFuture<Fault> refusal = new CompletableFuture<>();
@@ -66,13 +70,14 @@ public final class Broker implements RunningBroker {
         core = CoreParts.build(host, role);
         active = role.activate(core);
         core.core().localShards().changed(); // the activation has found the leaders at other brokers
+        schemas = SchemaParts.start(host, core);
         StorageMaintenance.startVerification(host, role, core, active.health());
         BalanceParts balance = BalanceParts.start(host, role, core, active.health());
         TieringParts tiering = TieringParts.start(host, role, core, store);
         tieredStorage = tiering.storage();
         MirrorParts mirrors = MirrorParts.start(host, role, core);
         listeners = Listeners.open(
-                host, role, core, active, balance, tieredStorage, mirrors.mirroring(), declared, isEmbedded);
+                host, role, core, active, balance, tieredStorage, mirrors.mirroring(), schemas, declared, isEmbedded);
         active.register(listeners.entry(), tiering.registration()::registerOrFail, refusal::complete);
         BackgroundWork.start(host, role, core);
         tiering.whenRegistered().run();
@@ -144,6 +149,20 @@ public final class Broker implements RunningBroker {
     /** Returns the backups, for programs that embed the broker. */
     public TieredStorage tieredStorage() {
         return tieredStorage;
+    }
+
+    /** Returns the schema registry, for programs that embed the broker. */
+    public SchemaRegistry schemas() {
+        return schemas;
+    }
+
+    /** Returns the port of the schema registry's REST API, or -1 if it is disabled. */
+    public int schemaRegistryPort() {
+        return clientPorts().stream()
+                .filter(port -> port.name().equals(RegistryApi.PORT_NAME))
+                .mapToInt(OpenPort::number)
+                .findAny()
+                .orElse(-1);
     }
 
     /** Returns the shards, for tests. */

@@ -60,7 +60,11 @@ class ArchitectureTest {
     }
 
     private static final String[] FRONT_ENDS = {
-        "io.millrace.broker.rpc..", "io.millrace.broker.console..", "io.millrace.kafka..", "io.millrace.amqp.."
+        "io.millrace.broker.rpc..",
+        "io.millrace.broker.console..",
+        "io.millrace.kafka..",
+        "io.millrace.amqp..",
+        "io.millrace.schemas.rest.."
     };
 
     /** The packages of the broker that accept connections, call other brokers, or start and measure the listeners. */
@@ -120,6 +124,7 @@ class ArchitectureTest {
         "io.millrace.broker.balance..",
         "io.millrace.broker.group.state..",
         "io.millrace.client.lanes..",
+        "io.millrace.schemas.state..",
         "io.millrace.amqp.wire..",
         "io.millrace.amqp.state..",
         "io.millrace.amqp.route.."
@@ -264,6 +269,30 @@ class ArchitectureTest {
             .dependOnClassesThat()
             .resideInAPackage("software.amazon..");
 
+    @ArchTest
+    static final ArchRule avroInOnePackage = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.millrace.schemas.avro..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("org.apache.avro..");
+
+    @ArchTest
+    static final ArchRule wireInOnePackage = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.millrace.schemas.protobuf..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("com.squareup.wire..");
+
+    @ArchTest
+    static final ArchRule jsonSchemaInOnePackage = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.millrace.schemas.json..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage("com.networknt..");
+
     /** The default chains read the user's files, and call a metadata address. Only {@code S3Clients} builds clients. */
     @ArchTest
     static final ArchRule noDefaultChainsOfAws = noClasses()
@@ -374,7 +403,11 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule theCoreUsesNoTransport = noClasses()
             .that()
-            .resideInAnyPackage("io.millrace.broker..", "io.millrace.tiered..", "io.millrace.mirror..")
+            .resideInAnyPackage(
+                    "io.millrace.broker..",
+                    "io.millrace.tiered..",
+                    "io.millrace.mirror..",
+                    "io.millrace.schemas.registry..")
             .and()
             .resideOutsideOfPackages(EDGES)
             .and()

@@ -27,9 +27,7 @@ record ApiResponse(int status, @Nullable Object json, Map<String, String> header
             default -> "internal_error";
         };
         return new ApiResponse(
-                status,
-                Map.of("error", error, "reason", Ascii.truncate(reason, 2_000, "...")),
-                status == 401 ? Map.of("WWW-Authenticate", "Basic realm=\"Millrace\"") : Map.of());
+                status, Map.of("error", error, "reason", Ascii.truncate(reason, 2_000, "...")), Map.of());
     }
 
     static ApiResponse error(Fault fault) {

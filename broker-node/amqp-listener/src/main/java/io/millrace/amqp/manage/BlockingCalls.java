@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs the asynchronous operations of the listener for a thread that waits, and converts their errors to faults. */
 public record BlockingCalls(Admission admission, LongSupplier nanos) {
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
-    private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(10);
+
     private static final int MAX_NAME_BYTES = 255;
 
     /** Checks the permissions for a method, runs it, and reports it to the audit log. */
@@ -73,18 +73,7 @@ public record BlockingCalls(Admission admission, LongSupplier nanos) {
 
     /** Waits for memory, or fails with OVERLOADED. */
     public Grant admit(Caller caller, Lane lane, long bytes) {
-        CompletableFuture<Grant> granted = new CompletableFuture<>();
-        Grant grant = admission.admit(caller, lane, bytes, Runnable::run, granted::complete);
-        try {
-            return Waiting.await(granted, "", nanos.getAsLong() + MEMORY_TIMEOUT.toNanos(), nanos);
-        } catch (FaultException e) {
-            grant.close();
-            throw Faults.failed(
-                    ErrorCode.OVERLOADED,
-                    "",
-                    "The broker has no memory for the request now (limits.bytes-in-flight). Try again.",
-                    e);
-        }
+        return admission.await(caller, lane, bytes, nanos);
     }
 
     /** Refuses a table and names that no AMQP frame could carry. */

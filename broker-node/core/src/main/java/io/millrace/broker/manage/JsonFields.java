@@ -71,7 +71,7 @@ public record JsonFields(Map<String, @Nullable Object> values) {
     }
 
     /** Returns an array of objects, which is empty if the field is missing. */
-    List<JsonFields> objects(String name) {
+    public List<JsonFields> objects(String name) {
         if (!has(name)) {
             return List.of();
         }

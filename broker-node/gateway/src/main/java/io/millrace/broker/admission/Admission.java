@@ -2,15 +2,21 @@ package io.millrace.broker.admission;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.quota.QuotaEntity;
+import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.quota.QuotaManager;
 import io.millrace.broker.quota.Tenant;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,6 +47,8 @@ public final class Admission {
 
     /** The interval in which {@link #tick} is called. */
     public static final Duration TICK = Duration.ofMillis(100);
+
+    private static final Duration AWAIT_TIMEOUT = Duration.ofSeconds(10);
 
     /** Each partition of a fetch session has a watch, and a shard must have watches left for other fetches. */
     private static final long MAX_SESSION_BYTES = 48 << 20;
@@ -109,6 +117,22 @@ public final class Admission {
         }
         granted.accept(spare);
         return spare;
+    }
+
+    /** Blocks until memory is granted, or fails with OVERLOADED after ten seconds. */
+    public Grant await(Caller caller, Lane lane, long bytes, LongSupplier nanos) {
+        CompletableFuture<Grant> granted = new CompletableFuture<>();
+        Grant grant = admit(caller, lane, bytes, Runnable::run, granted::complete);
+        try {
+            return Waiting.await(granted, "", nanos.getAsLong() + AWAIT_TIMEOUT.toNanos(), nanos);
+        } catch (FaultException e) {
+            grant.close();
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED,
+                    "",
+                    "The broker has no memory for the request now (limits.bytes-in-flight). Try again.",
+                    e);
+        }
     }
 
     /** Grants memory if {@link #admit} would do so at once; null otherwise. */

@@ -5,6 +5,7 @@ import io.millrace.broker.admin.BrokerChanges;
 import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.ops.History;
 import io.millrace.mirror.Mirroring;
+import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.tiered.TieredStorage;
 
 /** The administrative operations that the gRPC listener offers in addition to those of the core. */
@@ -14,4 +15,5 @@ public record AdminOperations(
         TieredStorage tieredStorage,
         Mirroring mirroring,
         Messaging messaging,
-        History history) {}
+        History history,
+        SchemaRegistry schemas) {}

@@ -35,6 +35,7 @@ public record BrokerConfig(
         Defaults defaults,
         Kafka kafka,
         Amqp amqp,
+        ProtocolPort schemaRegistry,
         Tls tls,
         Administrator administrator,
         Oidc oidc,
@@ -45,6 +46,7 @@ public record BrokerConfig(
     public BrokerConfig {
         shown = List.copyOf(shown);
         Settings.HTTP_PORT.check(httpPort);
+        Settings.SCHEMA_REGISTRY_PORT.check(schemaRegistry.number());
         Settings.STOP_GRACE.check(stopGrace);
         if (!peers.isStandalone()) {
             checkPorts(listen.port(), httpPort, peers);

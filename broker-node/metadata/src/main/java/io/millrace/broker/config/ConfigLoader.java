@@ -230,6 +230,7 @@ public final class ConfigLoader {
                         value(Settings.DEFAULT_OFFLOAD) == Settings.Offload.ON),
                 kafka(),
                 amqp(),
+                ProtocolPort.of(value(Settings.SCHEMA_REGISTRY_HOST), value(Settings.SCHEMA_REGISTRY_PORT)),
                 new BrokerConfig.Tls(
                         value(Settings.SECURITY),
                         folder,

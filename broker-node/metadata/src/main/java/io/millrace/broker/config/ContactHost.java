@@ -55,6 +55,7 @@ public final class ContactHost {
         return isLoopback(config.listen().host())
                 && (config.peers().isStandalone() || isLoopback(config.peers().host()))
                 && isLoopback(config.kafka().port().hostOr(ProtocolPort.LOOPBACK))
+                && isLoopback(config.schemaRegistry().hostOr(ProtocolPort.LOOPBACK))
                 && isLoopback(config.amqp().port().hostOr(ProtocolPort.LOOPBACK))
                 && isLoopback(config.amqp().managementPort().hostOr(ProtocolPort.LOOPBACK));
     }

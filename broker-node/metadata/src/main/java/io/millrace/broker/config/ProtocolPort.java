@@ -1,7 +1,7 @@
 package io.millrace.broker.config;
 
 /**
- * The port for clients of Kafka or of RabbitMQ. One rule holds for both.
+ * The port for clients of Kafka, RabbitMQ or a schema registry. One rule holds for all.
  *
  * <p>A port that is set to a number is required: the broker does not start without it. With {@code auto}, an open
  * broker takes the protocol's usual port on loopback, and runs without it if it is in use. With

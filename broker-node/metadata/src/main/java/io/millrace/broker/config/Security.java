@@ -46,6 +46,7 @@ public enum Security {
                 config.defaults(),
                 config.kafka(),
                 config.amqp(),
+                config.schemaRegistry(),
                 new BrokerConfig.Tls(
                         decided,
                         tls.folder(),

@@ -480,6 +480,16 @@ public final class Settings {
             1024 * GIB,
             "100MiB",
             "Size at which audit.file is rotated. The nine previous files are kept, with the suffixes .1 to .9.");
+    public static final Setting<Integer> SCHEMA_REGISTRY_PORT = Setting.number(
+            "schema-registry.port",
+            -1,
+            65_535,
+            "-1",
+            "Port of the schema registry's REST API, usually 8081. 0 picks a free port, and -1 disables the API. The console, the CLI and the decoding of records do not need it.");
+    public static final Setting<String> SCHEMA_REGISTRY_HOST = Setting.text(
+            "schema-registry.host",
+            "",
+            "Address that the schema registry's port listens on. If empty, a secured broker uses listen.host, and any other broker uses the loopback address.");
     public static final Setting<Integer> AMQP_PORT = Setting.number(
             "amqp.port",
             -1,
@@ -710,6 +720,8 @@ public final class Settings {
             AMQP_MAX_MESSAGE_BYTES,
             AMQP_KEEP_DONE_TIME,
             AMQP_KEEP_DONE_BYTES,
+            SCHEMA_REGISTRY_PORT,
+            SCHEMA_REGISTRY_HOST,
             SECURITY,
             TLS_CERTIFICATE,
             TLS_KEY,

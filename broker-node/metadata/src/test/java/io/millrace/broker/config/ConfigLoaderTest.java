@@ -76,6 +76,7 @@ final class ConfigLoaderTest {
                                 Duration.ZERO,
                                 Duration.ofDays(1),
                                 64L << 20),
+                        ProtocolPort.NONE,
                         new BrokerConfig.Tls(
                                 Security.AUTO, null, "tls/broker.pem", "tls/broker.key", "tls/ca.pem", "", "", ""),
                         new BrokerConfig.Administrator("admin", null),

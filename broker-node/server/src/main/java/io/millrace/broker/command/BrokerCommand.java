@@ -66,7 +66,9 @@ public final class BrokerCommand implements Callable<Integer> {
             "amqp",
             "amqpPort",
             "management",
-            "managementPort");
+            "managementPort",
+            "schema-registry",
+            "schemaRegistryPort");
 
     @Option(names = "--config", paramLabel = "FILE", description = "YAML configuration file.")
     private @Nullable Path configFile;
@@ -108,6 +110,14 @@ public final class BrokerCommand implements Callable<Integer> {
                     "Port of the RabbitMQ management HTTP API; 0 picks a free port, -1 disables it. By default, an"
                             + " unsecured broker uses 15672 if it is free (setting amqp.management-port).")
     private @Nullable Integer managementPort;
+
+    @Option(
+            names = "--schema-registry-port",
+            paramLabel = "PORT",
+            description =
+                    "Port of the schema registry's REST API, usually 8081; 0 picks a free port. Disabled by default"
+                            + " (setting schema-registry.port).")
+    private @Nullable Integer schemaRegistryPort;
 
     @Option(
             names = "--security",
@@ -190,6 +200,9 @@ public final class BrokerCommand implements Callable<Integer> {
         }
         if (managementPort != null) {
             loader.set(Settings.AMQP_MANAGEMENT_PORT.key(), managementPort.toString());
+        }
+        if (schemaRegistryPort != null) {
+            loader.set(Settings.SCHEMA_REGISTRY_PORT.key(), schemaRegistryPort.toString());
         }
         if (security != null) {
             loader.set(Settings.SECURITY.key(), security);

@@ -34,6 +34,7 @@ import io.millrace.broker.rpc.GrpcServer;
 import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.kafka.KafkaListener;
 import io.millrace.mirror.Mirroring;
+import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.tiered.TieredStorage;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -42,9 +43,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The step that opens the broker to clients: gRPC, the console, AMQP and Kafka.
+ * The step that opens the broker to clients: gRPC, the console, AMQP, Kafka and the schema registry.
  *
- * @param ports gRPC, HTTP, and then those of AMQP and Kafka
+ * @param ports gRPC, HTTP, and then those of AMQP, Kafka and the schema registry
  * @param entry the addresses that this broker registers in the metadata
  */
 public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry, Definitions definitions) {
@@ -59,6 +60,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
             BalanceParts balance,
             TieredStorage tiered,
             Mirroring mirroring,
+            SchemaRegistry schemas,
             DeclaredResources declared,
             boolean isEmbedded) {
         BrokerConfig.Listen listen = host.config().listen();
@@ -68,7 +70,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
         FrontEndContext context = context(host, built, active, declared, isEmbedded);
         AmqpListener amqp = host.parts().add("AMQP listener", new AmqpListener(config, core, context));
         AdminOperations admin = new AdminOperations(
-                balance.brokerChanges(), balance.admin(), tiered, mirroring, amqp.messaging(), history);
+                balance.brokerChanges(), balance.admin(), tiered, mirroring, amqp.messaging(), history, schemas);
         GrpcServer grpc = startGrpc(host, core, admin, context);
         core.logins()
                 .writeLocal(
@@ -97,6 +99,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
             ports.addAll(kafka.ports());
             advertised = kafka.advertised();
         }
+        ports.addAll(SchemaParts.listen(host, core, context, schemas));
         sample(host, core, role.own(), history);
         host.sockets().startSampling(built.tasks());
         // Set last, so that a script that waits for /readyz finds every port open and the admin token written.

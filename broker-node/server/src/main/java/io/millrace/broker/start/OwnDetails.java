@@ -9,6 +9,7 @@ import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.ops.BuildVersion;
 import io.millrace.management.BrokerDetails;
+import io.millrace.schemas.rest.RegistryApi;
 import java.util.List;
 
 /** Describes this broker for operators, and for applications that look for its addresses. */
@@ -25,7 +26,8 @@ record OwnDetails(Host host, List<OpenPort> ports, BrokerEntry entry) {
                         listener("kafka", Settings.KAFKA_PORT),
                         listener("kafka-outside", Settings.KAFKA_OUTSIDE_PORT),
                         listener("amqp", Settings.AMQP_PORT),
-                        listener("management", Settings.AMQP_MANAGEMENT_PORT)),
+                        listener("management", Settings.AMQP_MANAGEMENT_PORT),
+                        listener(RegistryApi.PORT_NAME, Settings.SCHEMA_REGISTRY_PORT)),
                 Security.resolved(host.config(), host.tls().level()).shown());
     }
 

@@ -19,6 +19,7 @@ import io.millrace.internal.v1.ChangeMetadataRequest;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.MirrorCommand;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.RaiseFormats;
 import io.millrace.internal.v1.TakeProducerIds;
 import java.time.Duration;
 import java.util.Map;
@@ -147,6 +148,12 @@ public final class MetadataShard {
 
     public ClusterImage image() {
         return view.image();
+    }
+
+    /** Waits until this broker shows every change that was committed before the call, by committing one without effect. */
+    public void catchUp() {
+        var unused = change(MetadataEntry.newBuilder()
+                .setRaiseFormats(RaiseFormats.newBuilder().setFormats(image().formats())));
     }
 
     public BrokerEntries brokers() {

@@ -1,0 +1,54 @@
+package io.millrace.broker.start;
+
+import io.millrace.broker.config.Security;
+import io.millrace.broker.config.Settings;
+import io.millrace.broker.core.Core;
+import io.millrace.broker.frontend.FrontEndContext;
+import io.millrace.broker.frontend.OpenPort;
+import io.millrace.broker.frontend.ProtocolPorts;
+import io.millrace.schemas.registry.SchemaRegistry;
+import io.millrace.schemas.rest.RegistryApi;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/** The steps that start the schema registry, and open its port. */
+public final class SchemaParts {
+    private static final int REQUEST_THREADS = 8;
+    private static final int READ_THREADS = 4;
+    private static final int ID_THREADS = 2;
+
+    private SchemaParts() {}
+
+    public static SchemaRegistry start(Host host, CoreParts built) {
+        Executor readers = host.parts().pool("schema-reads", READ_THREADS);
+        SchemaRegistry registry = new SchemaRegistry(
+                built.core(),
+                built.router(),
+                host.config().machine().heapBytes() / 8,
+                host.parts().pool("schemas", REQUEST_THREADS),
+                readers);
+        registry.publish(host.metrics());
+        built.core().appends().schemas().use(registry::isKnown, registry::catchUp);
+        return registry;
+    }
+
+    /** Opens the port of the REST API if a setting enables it. */
+    static List<OpenPort> listen(Host host, Core core, FrontEndContext context, SchemaRegistry registry) {
+        RegistryApi api = new RegistryApi(
+                registry, core.namespaces(), core.clientLogins(), host.parts().pool("schema-ids", ID_THREADS));
+        ProtocolPorts ports = host.parts()
+                .add(
+                        "schema registry port",
+                        new ProtocolPorts(
+                                Security.resolved(host.config(), host.tls().level()),
+                                core.clientLogins(),
+                                core.admission(),
+                                context));
+        ports.listen(
+                RegistryApi.PORT_NAME,
+                Settings.SCHEMA_REGISTRY_PORT,
+                host.config().schemaRegistry(),
+                api);
+        return ports.all();
+    }
+}
