@@ -63,7 +63,16 @@ public final class Mutant extends URLClassLoader {
 
     /** Returns the result of the static method {@code String failure(long seed)} of this copy of a model. */
     public String failure(Class<?> model, long seed) throws ReflectiveOperationException {
-        Method method = loadClass(model.getName()).getDeclaredMethod("failure", long.class);
+        return callFailure(loadClass(model.getName()), seed);
+    }
+
+    /** As {@link #failure}, for the original of a model. */
+    public static String failureWithoutEdits(Class<?> model, long seed) throws ReflectiveOperationException {
+        return callFailure(model, seed);
+    }
+
+    private static String callFailure(Class<?> model, long seed) throws ReflectiveOperationException {
+        Method method = model.getDeclaredMethod("failure", long.class);
         method.setAccessible(true);
         return (String) method.invoke(null, seed);
     }

@@ -48,7 +48,7 @@ class DeliveryRulesTest {
                 """;
         String write = "touched.forEach(Lease::written);";
         assertViolated(
-                576,
+                634,
                 List.of(Invariant.UNIQUE_ATTEMPT),
                 new Edit(CORE + "LeaseEnds.java", write, write + returnAtOnce),
                 new Edit(CORE + "QueueWriter.java", "return returns > 0;", "return false;"));
@@ -98,7 +98,8 @@ class DeliveryRulesTest {
     @Test
     void aReturnedMessageWaitsForTheScanOfEarlierOnes() throws Exception {
         assertViolated(
-                9296,
+                Scenario.OvertakenLease.class,
+                189,
                 List.of(Invariant.ORDER),
                 new Edit(CORE + "LogScan.java", "cursor < catchUpEnd", "cursor < startHorizon"));
     }
@@ -107,7 +108,7 @@ class DeliveryRulesTest {
     @Test
     void aRelayedMessageUsesAnotherLaneAtItsLeader() throws Exception {
         assertViolated(
-                1064, List.of(Invariant.PROGRESS), new Edit(GRPC + "WorkStream.java", "Lane.READ", "Lane.SOCKET"));
+                1684, List.of(Invariant.PROGRESS), new Edit(GRPC + "WorkStream.java", "Lane.READ", "Lane.SOCKET"));
     }
 
     /** With the real bounds, the short queues of the model always fit into memory. */
@@ -129,22 +130,27 @@ class DeliveryRulesTest {
 
     /** @param firstSeed where the search begins. A seed that is known to fail saves time, until the code changes its run */
     private void assertViolated(long firstSeed, List<Invariant> invariants, Edit... edits) throws Exception {
+        assertViolated(Scenario.class, firstSeed, invariants, edits);
+    }
+
+    private void assertViolated(Class<?> model, long firstSeed, List<Invariant> invariants, Edit... edits)
+            throws Exception {
         try (Mutant mutant = Mutant.compile(List.of(edits), directory)) {
             for (Invariant invariant : invariants) {
-                long seed = firstViolation(mutant, invariant, firstSeed);
+                long seed = firstViolation(mutant, model, invariant, firstSeed);
                 System.out.println("With the edit of " + edits[0].file() + ", seed " + seed + " fails: "
-                        + Scenario.summary(mutant.failure(Scenario.class, seed)));
-                assertThat(Scenario.failure(seed))
+                        + Scenario.summary(mutant.failure(model, seed)));
+                assertThat(Mutant.failureWithoutEdits(model, seed))
                         .as("seed %d without the edit", seed)
                         .isEmpty();
             }
         }
     }
 
-    private static long firstViolation(Mutant mutant, Invariant invariant, long firstSeed)
+    private static long firstViolation(Mutant mutant, Class<?> model, Invariant invariant, long firstSeed)
             throws ReflectiveOperationException {
         for (long seed = firstSeed; seed < firstSeed + MAX_SEEDS; seed++) {
-            if (mutant.failure(Scenario.class, seed).startsWith(invariant + ":")) {
+            if (mutant.failure(model, seed).startsWith(invariant + ":")) {
                 return seed;
             }
         }

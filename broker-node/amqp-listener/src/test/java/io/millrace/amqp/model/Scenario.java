@@ -59,6 +59,15 @@ final class Scenario {
 
     private record Request(SimulatedBroker broker, String name, CompletableFuture<?> answer) {}
 
+    /** A race that random actions rarely cause: a new leader finds the lease of a message, but none of an earlier one. */
+    static final class OvertakenLease {
+        private OvertakenLease() {}
+
+        static String failure(long seed) {
+            return Scenario.failure(seed, Scenario::playOvertakenLease);
+        }
+    }
+
     private Scenario(Simulation simulation) {
         this.simulation = simulation;
         int hazardPercent = simulation.oneOf(List.of(0, 25, 60));
@@ -85,9 +94,13 @@ final class Scenario {
 
     /** Runs a seed. A failure has the trace of the run in its message. */
     static Simulation run(long seed) {
+        return run(seed, Scenario::play);
+    }
+
+    private static Simulation run(long seed, Consumer<Scenario> script) {
         Simulation simulation = new Simulation(seed);
         try {
-            LogCapture.during(simulation, () -> new Scenario(simulation).play());
+            LogCapture.during(simulation, () -> script.accept(new Scenario(simulation)));
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(e.getMessage() + "\n" + simulation.trace(), e);
         }
@@ -96,8 +109,12 @@ final class Scenario {
 
     /** Runs a seed, and returns the message of its failure; empty: it passes. */
     static String failure(long seed) {
+        return failure(seed, Scenario::play);
+    }
+
+    private static String failure(long seed, Consumer<Scenario> script) {
         try {
-            var unused = run(seed);
+            var unused = run(seed, script);
             return "";
         } catch (AssertionError e) {
             return String.valueOf(e.getMessage());
@@ -138,6 +155,30 @@ final class Scenario {
         } else {
             empty();
         }
+        finish();
+    }
+
+    private void playOvertakenLease() {
+        cluster.start();
+        ModelQueue queue = cluster.queues().get(0);
+        idleChannel().consume(queue, true, 0, 0);
+        simulation.runUntilQuiet();
+        queue.log().inject(new WriteFaults(50, 0, 0));
+        for (int i = 0; i < 4; i++) {
+            publish(queue);
+            simulation.run(simulation.between(0, 2 * MILLIS));
+        }
+        simulation.run(simulation.between(0, 10 * MILLIS));
+        queue.log().inject(WriteFaults.NONE);
+        withOneOf(clients, this::close);
+        cluster.changeLeader(queue);
+        simulation.run(DELAY_NANOS);
+        // A count loads the feed, which returns the message when its lease has expired.
+        request(queue, "count", leader -> leader.count(Caller.BROKER, queue.name()));
+        rest();
+        cluster.changeLeader(queue);
+        simulation.run(DELAY_NANOS);
+        empty();
         finish();
     }
 
