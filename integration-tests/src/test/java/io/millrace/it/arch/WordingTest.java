@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Words that hide the standard term (docs/reference/glossary.md) become fewer. {@code wording.txt} has a limit for each. With
+ * Words that hide the standard term (CONTRIBUTING.md) become fewer. {@code wording.txt} has a limit for each. With
  * {@code -Dmillrace.rewrite=true} this test lowers the limits to today's counts.
  */
 final class WordingTest {
@@ -35,8 +35,7 @@ final class WordingTest {
             }
         }
         try (Stream<Path> pages = Files.walk(HOME.resolve("docs"), 2)) {
-            // glossary.md names the words, to say what to write instead.
-            pages.filter(file -> file.toString().endsWith(".md") && !file.endsWith("glossary.md"))
+            pages.filter(file -> file.toString().endsWith(".md") )
                     .forEach(found::add);
         }
         found.add(HOME.resolve("README.md"));
@@ -80,7 +79,7 @@ final class WordingTest {
             Files.write(LIMITS, lines);
         }
         limits.forEach((word, limit) -> assertThat(counts.getOrDefault(word, 0))
-                .as("'%s' in code and documentation; docs/reference/glossary.md says what to write", word)
+                .as("'%s' in code and documentation; CONTRIBUTING.md says what to write", word)
                 .isLessThanOrEqualTo(limit));
     }
 }
