@@ -265,6 +265,11 @@ public final class MillraceClient implements AutoCloseable {
         return new Policies(calls);
     }
 
+    /** Returns the API of the schema registry. */
+    public Schemas schemas() {
+        return new Schemas(calls);
+    }
+
     /** Returns the admin API for definitions files. */
     public Definitions definitions() {
         return new Definitions(calls);

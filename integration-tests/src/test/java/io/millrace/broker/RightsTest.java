@@ -35,6 +35,9 @@ import io.millrace.v1.MoveTopicRequest;
 import io.millrace.v1.NamespaceServiceGrpc;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.QueueServiceGrpc;
+import io.millrace.v1.RegisterSchemaRequest;
+import io.millrace.v1.SchemaServiceGrpc;
+import io.millrace.v1.SchemaSource;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
@@ -74,6 +77,7 @@ final class RightsTest {
             "ListQueues",
             "ListNamespaces",
             "ListQuotas",
+            "ListSubjects",
             "ListTransactions",
             "Login",
             "Logout",
@@ -147,6 +151,12 @@ final class RightsTest {
         all.put("CreateNamespace", "{name: 'NAME'}");
         all.put("DeleteNamespace", "{name: 'NAME'}");
         all.put("AlterQuotas", "{entity: {type: 'USER', name: 'NAME'}, unset: ['BYTES_IN']}");
+        all.put("DescribeSchema", "{subject: 'NAME-value'}");
+        all.put("RegisterSchema", "{subject: 'NAME-value', schema: {type: 'JSON', text: '{}'}}");
+        all.put("CheckSchema", "{subject: 'NAME-value', schema: {type: 'JSON', text: '{}'}}");
+        all.put("DeleteSchema", "{subject: 'NAME-value'}");
+        all.put("AdoptSchemas", "{}");
+        all.put("EncodeValues", "{id: 1}");
         all.put("DescribeBackup", "{}");
         all.put("ListRepositories", "{}");
         all.put("ListRestorePoints", "{repository: 'NAME'}");
@@ -194,6 +204,11 @@ final class RightsTest {
         var unusedNamespace = SecuredBroker.with(admin, NamespaceServiceGrpc.newBlockingStub(secured.channel))
                 .createNamespace(
                         CreateNamespaceRequest.newBuilder().setName("secret").build());
+        var unusedSchema = SecuredBroker.with(admin, SchemaServiceGrpc.newBlockingStub(secured.channel))
+                .registerSchema(RegisterSchemaRequest.newBuilder()
+                        .setSubject("secret-value")
+                        .setSchema(SchemaSource.newBuilder().setType("JSON").setText("{}"))
+                        .build());
         eve = secured.user("eve");
     }
 
@@ -211,6 +226,7 @@ final class RightsTest {
                         ListQuotasRequest.getDescriptor(),
                         DescribeBackupRequest.getDescriptor(),
                         ListLinksRequest.getDescriptor(),
+                        SchemaSource.getDescriptor(),
                         ClaimRequest.getDescriptor(),
                         CreateNamespaceRequest.getDescriptor(),
                         InitTransactionsRequest.getDescriptor(),
@@ -253,7 +269,14 @@ final class RightsTest {
 
     @TestFactory
     Stream<DynamicTest> showsNothing() {
-        return Stream.of("ListTopics", "DescribeCluster", "ReadHistory", "ListGroups", "ListQueues", "ListNamespaces")
+        return Stream.of(
+                        "ListTopics",
+                        "DescribeCluster",
+                        "ReadHistory",
+                        "ListGroups",
+                        "ListQueues",
+                        "ListNamespaces",
+                        "ListSubjects")
                 .map(name -> DynamicTest.dynamicTest(name, () -> {
                     MethodDescriptor method = methods()
                             .filter(each -> each.getName().equals(name))

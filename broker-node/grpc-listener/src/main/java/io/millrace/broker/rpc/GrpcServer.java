@@ -50,6 +50,7 @@ import io.millrace.broker.rpc.produce.ProduceService;
 import io.millrace.broker.rpc.produce.TransactionListing;
 import io.millrace.broker.rpc.produce.TransactionService;
 import io.millrace.broker.rpc.queue.QueueService;
+import io.millrace.broker.rpc.schema.SchemaService;
 import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.broker.tls.ClientCertificate;
 import io.millrace.common.Faults;
@@ -223,6 +224,7 @@ public final class GrpcServer {
                         core, forwarding, admin.messaging(), random, context.time(), errors, deadlines, gate))
                 .addService(new ExchangeService(core.management(), admin.messaging(), errors))
                 .addService(new PolicyService(core, admin.messaging(), errors))
+                .addService(new SchemaService(admin.schemas(), errors, context.nanos()))
                 .addService(new ConnectionService(core.management(), errors))
                 .addService(new BrokerService(core.management(), errors))
                 .addService(new AccessService(

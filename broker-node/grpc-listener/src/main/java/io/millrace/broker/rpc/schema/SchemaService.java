@@ -1,0 +1,100 @@
+package io.millrace.broker.rpc.schema;
+
+import io.grpc.stub.StreamObserver;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.rpc.call.Callers;
+import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.Unary;
+import io.millrace.common.Faults;
+import io.millrace.schemas.registry.SchemaRegistry;
+import io.millrace.schemas.state.RegistryException;
+import io.millrace.v1.AdoptSchemasRequest;
+import io.millrace.v1.AdoptSchemasResponse;
+import io.millrace.v1.CheckSchemaRequest;
+import io.millrace.v1.CheckSchemaResponse;
+import io.millrace.v1.DeleteSchemaRequest;
+import io.millrace.v1.DeleteSchemaResponse;
+import io.millrace.v1.DescribeSchemaRequest;
+import io.millrace.v1.DescribeSchemaResponse;
+import io.millrace.v1.EncodeValuesRequest;
+import io.millrace.v1.EncodeValuesResponse;
+import io.millrace.v1.ListSubjectsRequest;
+import io.millrace.v1.ListSubjectsResponse;
+import io.millrace.v1.RegisterSchemaRequest;
+import io.millrace.v1.RegisterSchemaResponse;
+import io.millrace.v1.SchemaServiceGrpc;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+
+/** The gRPC service for schemas. The registry checks the permissions, and audits the changes. */
+public final class SchemaService extends SchemaServiceGrpc.SchemaServiceImplBase {
+    private final SchemaRegistry registry;
+    private final Errors errors;
+    private final ValueEncoding encoding;
+
+    public SchemaService(SchemaRegistry registry, Errors errors, LongSupplier nanos) {
+        this.registry = registry;
+        this.errors = errors;
+        this.encoding = new ValueEncoding(nanos);
+    }
+
+    @Override
+    public void listSubjects(ListSubjectsRequest request, StreamObserver<ListSubjectsResponse> responses) {
+        answer(responses, caller -> new SchemaQueries(registry.read(caller)).list(request));
+    }
+
+    @Override
+    public void describeSchema(DescribeSchemaRequest request, StreamObserver<DescribeSchemaResponse> responses) {
+        answer(responses, caller -> new SchemaQueries(registry.read(caller)).describe(request));
+    }
+
+    @Override
+    public void registerSchema(RegisterSchemaRequest request, StreamObserver<RegisterSchemaResponse> responses) {
+        answer(
+                responses,
+                caller -> SchemaWire.encode(registry.register(
+                        caller, request.getSubject(), SchemaWire.decode(request.getSchema()), false)));
+    }
+
+    @Override
+    public void checkSchema(CheckSchemaRequest request, StreamObserver<CheckSchemaResponse> responses) {
+        answer(responses, caller -> new SchemaQueries(registry.read(caller)).check(request));
+    }
+
+    @Override
+    public void deleteSchema(DeleteSchemaRequest request, StreamObserver<DeleteSchemaResponse> responses) {
+        answer(
+                responses,
+                caller -> DeleteSchemaResponse.newBuilder()
+                        .addAllVersions(delete(caller, request))
+                        .build());
+    }
+
+    private List<Integer> delete(Caller caller, DeleteSchemaRequest request) {
+        return request.getVersion() == 0
+                ? registry.deleteSubject(caller, request.getSubject(), request.getPermanent())
+                : List.of(registry.deleteVersion(
+                        caller, request.getSubject(), request.getVersion(), request.getPermanent()));
+    }
+
+    @Override
+    public void adoptSchemas(AdoptSchemasRequest request, StreamObserver<AdoptSchemasResponse> responses) {
+        answer(responses, caller -> SchemaWire.encode(registry.adopt(caller, request.getDryRun())));
+    }
+
+    @Override
+    public void encodeValues(EncodeValuesRequest request, StreamObserver<EncodeValuesResponse> responses) {
+        answer(responses, caller -> encoding.encode(registry.read(caller).parsed(request.getId()), request));
+    }
+
+    private <A> void answer(StreamObserver<A> responses, Function<Caller, A> operation) {
+        Unary.answer(responses, errors, () -> {
+            try {
+                return operation.apply(Callers.current());
+            } catch (RegistryException e) {
+                throw Faults.failed(SchemaWire.code(e.error()), "", String.valueOf(e.getMessage()), e);
+            }
+        });
+    }
+}
