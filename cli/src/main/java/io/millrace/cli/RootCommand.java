@@ -36,6 +36,7 @@ import io.millrace.cli.record.ProduceCommand;
 import io.millrace.cli.record.SearchCommand;
 import io.millrace.cli.record.TailCommand;
 import io.millrace.cli.record.WorkCommand;
+import io.millrace.cli.schema.SchemaCommand;
 import io.millrace.cli.topic.TopicCommand;
 import io.millrace.cli.transaction.TransactionCommand;
 import java.util.Map;
@@ -60,6 +61,7 @@ import picocli.CommandLine.Spec;
             ConsumeCommand.class,
             TailCommand.class,
             SearchCommand.class,
+            SchemaCommand.class,
             GroupCommand.class,
             QueueCommand.class,
             TransactionCommand.class,

@@ -5,6 +5,7 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Interruption;
 import io.millrace.cli.command.TerminalCommand;
 import io.millrace.cli.local.LocalCluster;
+import io.millrace.cli.local.OptionalListeners;
 import io.millrace.cli.local.ScratchDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ import picocli.CommandLine.Option;
             "  millrace cluster local --nodes 3 --data ./cluster --port 9000",
             "",
             "Broker N uses consecutive ports starting at PORT + 10 * (N - 1), in this order: gRPC,"
-                    + " HTTP, cluster, Raft, payload, Kafka."
+                    + " HTTP, cluster, Raft, payload, Kafka, schema registry."
         })
 final class ClusterLocalCommand extends TerminalCommand {
     @Option(
@@ -48,6 +49,9 @@ final class ClusterLocalCommand extends TerminalCommand {
 
     @Option(names = "--kafka", description = "Also enable the Kafka listener.")
     private boolean kafka;
+
+    @Option(names = "--schema-registry", description = "Also enable the REST API of the schema registry.")
+    private boolean schemaRegistry;
 
     @Override
     public Integer call() throws Exception {
@@ -73,7 +77,7 @@ final class ClusterLocalCommand extends TerminalCommand {
                 directory,
                 nodes,
                 port,
-                kafka,
+                new OptionalListeners(kafka, schemaRegistry),
                 terminal.out(),
                 terminal.outStyle());
         // The shutdown hook waits for all of this, including the removal of the directory.

@@ -71,6 +71,11 @@ public final class InputFile implements AutoCloseable {
         return content;
     }
 
+    /** Runs an action before each further read from the file itself, which blocks if it is an empty pipe. */
+    public void beforeEachRead(Runnable action) {
+        counted.beforeRead = action;
+    }
+
     /** Returns the content as a stream that fails at text that is not UTF-8. */
     InputStream checkedText() {
         return charset.equals(StandardCharsets.UTF_8) ? new Utf8Stream(content, charset) : content;
@@ -103,6 +108,7 @@ public final class InputFile implements AutoCloseable {
 
     private static final class CountedStream extends FilterInputStream {
         private long count;
+        private Runnable beforeRead = () -> {};
 
         CountedStream(InputStream in) {
             super(in);
@@ -110,6 +116,7 @@ public final class InputFile implements AutoCloseable {
 
         @Override
         public int read() throws IOException {
+            beforeRead.run();
             int value = in.read();
             count += value < 0 ? 0 : 1;
             return value;
@@ -117,6 +124,7 @@ public final class InputFile implements AutoCloseable {
 
         @Override
         public int read(byte[] target, int offset, int length) throws IOException {
+            beforeRead.run();
             int got = in.read(target, offset, length);
             count += Math.max(0, got);
             return got;

@@ -34,8 +34,7 @@ final class LocalBroker {
     /**
      * @param launcher the command that starts a broker, without the broker's options
      * @param directory with the data and the ready file
-     * @param port the first of six
-     * @param kafka whether the broker also listens for clients of Apache Kafka
+     * @param port the first of seven
      * @param lines receives each line of output, on one thread
      */
     LocalBroker(
@@ -44,7 +43,7 @@ final class LocalBroker {
             Path directory,
             int port,
             String seeds,
-            boolean kafka,
+            OptionalListeners listeners,
             Consumer<String> lines) {
         this.id = id;
         this.directory = directory;
@@ -73,8 +72,11 @@ final class LocalBroker {
             // The first broker has the usual port of RabbitMQ's clients, if that is free.
             full.addAll(List.of("--amqp-port", "-1"));
         }
-        if (kafka) {
+        if (listeners.kafka()) {
             full.addAll(List.of("--kafka-port", Integer.toString(kafkaPort(port))));
+        }
+        if (listeners.schemaRegistry()) {
+            full.addAll(List.of("--schema-registry-port", Integer.toString(schemaRegistryPort(port))));
         }
         this.command = List.copyOf(full);
     }
@@ -83,7 +85,11 @@ final class LocalBroker {
         return port + 5;
     }
 
-    /** Returns the port for other brokers: the third of the six that start with {@code port}. */
+    private static int schemaRegistryPort(int port) {
+        return port + 6;
+    }
+
+    /** Returns the port for other brokers: the third of the seven that start with {@code port}. */
     static int clusterPort(int port) {
         return port + 2;
     }
@@ -139,6 +145,10 @@ final class LocalBroker {
 
     String kafkaAddress() {
         return "127.0.0.1:" + kafkaPort(port);
+    }
+
+    String schemaRegistryUrl() {
+        return "http://127.0.0.1:" + schemaRegistryPort(port);
     }
 
     boolean isReady() {

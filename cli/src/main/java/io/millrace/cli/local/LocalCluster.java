@@ -19,14 +19,14 @@ import java.util.stream.IntStream;
  * One thread calls {@link #run}; any thread may call {@link #stop}.
  */
 public final class LocalCluster {
-    /** The number of ports that are reserved for each broker, which uses six of them. */
+    /** The number of ports that are reserved for each broker, which uses seven of them. */
     public static final int PORTS_PER_BROKER = 10;
 
     private static final long LOOK_MILLIS = 200;
     private static final long STOP_MILLIS = 30_000;
 
     private final List<LocalBroker> brokers = new ArrayList<>();
-    private final boolean kafka;
+    private final OptionalListeners listeners;
     private final PrintStream out;
     private final Style style;
     private final CountDownLatch stopping = new CountDownLatch(1);
@@ -35,17 +35,16 @@ public final class LocalCluster {
      * @param launcher the command that starts a broker, without the broker's options
      * @param directory contains a subdirectory for each broker
      * @param firstPort of broker 1; those of the other brokers follow
-     * @param kafka whether the brokers also listen for clients of Apache Kafka
      */
     public LocalCluster(
             List<String> launcher,
             Path directory,
             int nodes,
             int firstPort,
-            boolean kafka,
+            OptionalListeners listeners,
             PrintStream out,
             Style style) {
-        this.kafka = kafka;
+        this.listeners = listeners;
         this.out = out;
         this.style = style;
         List<Integer> ports = new ArrayList<>();
@@ -63,7 +62,7 @@ public final class LocalCluster {
                     directory.resolve("broker-" + id),
                     ports.get(i),
                     seeds,
-                    kafka,
+                    listeners,
                     line -> say(style.faint(id + " |") + " " + line)));
         }
     }
@@ -111,7 +110,13 @@ public final class LocalCluster {
                 isAnnounced = true;
                 say(style.good("Cluster of " + brokers.size() + " brokers is ready:") + " export MILLRACE_BOOTSTRAP="
                         + bootstrap());
-                if (kafka) {
+                if (listeners.schemaRegistry()) {
+                    say("For serializers: schema.registry.url="
+                            + brokers.stream()
+                                    .map(LocalBroker::schemaRegistryUrl)
+                                    .collect(Collectors.joining(",")));
+                }
+                if (listeners.kafka()) {
                     say("For Kafka clients: bootstrap.servers="
                             + brokers.stream().map(LocalBroker::kafkaAddress).collect(Collectors.joining(",")));
                 }

@@ -63,6 +63,7 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  millrace produce flights flights.ndjson.gz --key /origin --timestamp /date",
             "  millrace produce orders orders.csv --key /customer --timestamp /created",
+            "  millrace produce orders orders.ndjson --schema orders-value",
             "  tail -F app.log | millrace produce logs --format lines",
             "  printf 'a:1\\nb:2\\n' | millrace produce letters --format lines --key-separator :",
             "  millrace produce orders orders.ndjson --key /customer/id --header source=batch"
@@ -113,6 +114,9 @@ public final class ProduceCommand extends ClientCommand {
 
     @Mixin
     private ZoneOption zone = new ZoneOption();
+
+    @Mixin
+    private EncodingOptions schema = new EncodingOptions();
 
     @Option(
             names = "--key-separator",
@@ -182,6 +186,7 @@ public final class ProduceCommand extends ClientCommand {
         rejectIf(
                 tombstone != null && (!files.isEmpty() || keyPointer != null || timePointer != null),
                 "--tombstone takes no files, --key or --timestamp");
+        reject(schema.problem());
         var unused = opener();
         for (String file : files) {
             if (!file.equals("-") && !Files.exists(Path.of(file))) {
@@ -247,12 +252,13 @@ public final class ProduceCommand extends ClientCommand {
         if (tombstone != null) {
             return writeTombstone(client, config.build(), tombstone);
         }
+        ValueEncoder encoder = schema.encoder(client.schemas());
         List<String> inputs = files.isEmpty() ? List.of("-") : files;
         if (inputs.contains("-") && terminal.inIsTerminal() && !quiet) {
             terminal.err().println("Reading lines from the terminal. Press Ctrl-D to finish.");
         }
         try (Producer producer = client.newProducer(config.build())) {
-            ProduceRun run = new ProduceRun(terminal, new ProducerSink(producer), inputs(), onError, quiet);
+            ProduceRun run = new ProduceRun(terminal, new ProducerSink(producer), inputs(), encoder, onError, quiet);
             return Interruption.during(() -> run.run(topic, inputs), run::stop);
         }
     }

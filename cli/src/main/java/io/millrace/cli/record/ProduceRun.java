@@ -17,12 +17,15 @@ import io.millrace.cli.record.ProduceCommand.OnError;
 import io.millrace.cli.record.ProduceCommand.Sink;
 import io.millrace.client.MillraceException;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.Schemas;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -36,11 +39,14 @@ final class ProduceRun {
     private static final int SHOWN_BAD_LINES = 10;
     private static final int LINES_PER_UPDATE = 256;
 
-    /**
-     * A record that was sent but not acknowledged.
-     *
-     * @param order its number among the lines of all inputs
-     */
+    /** @param order the line's number among the lines of all inputs */
+    private record Line(long order, String input, long number, int bytes) {
+        String place() {
+            return input + ":" + number;
+        }
+    }
+
+    /** A record that was sent but not acknowledged. */
     private record Failure(long order, String place, MillraceException error) {}
 
     /** Counts the failures of one kind, and keeps the one that comes first in the input. Thread safe. */
@@ -57,6 +63,7 @@ final class ProduceRun {
     private final Terminal terminal;
     private final Sink sink;
     private final Inputs inputs;
+    private final @Nullable ValueEncoder encoder;
     private final OnError onError;
     private final boolean quiet;
     private final Progress progress;
@@ -82,10 +89,18 @@ final class ProduceRun {
         InputOpener.Opened open(InputFile file) throws IOException;
     }
 
-    ProduceRun(Terminal terminal, Sink sink, Inputs inputs, OnError onError, boolean quiet) {
+    /** @param encoder encodes the values, or is null if they are stored unchanged */
+    ProduceRun(
+            Terminal terminal,
+            Sink sink,
+            Inputs inputs,
+            @Nullable ValueEncoder encoder,
+            OnError onError,
+            boolean quiet) {
         this.terminal = terminal;
         this.sink = sink;
         this.inputs = inputs;
+        this.encoder = encoder;
         this.onError = onError;
         this.quiet = quiet;
         this.progress = new Progress(terminal.err(), terminal.errIsTerminal() && !quiet, terminal.nanos(), "records");
@@ -117,7 +132,11 @@ final class ProduceRun {
     }
 
     private boolean ended() {
-        return stopped || stopReason != null || notStored.first.get() != null || uncertain.first.get() != null;
+        return stopped || hasFailed();
+    }
+
+    private boolean hasFailed() {
+        return stopReason != null || notStored.first.get() != null || uncertain.first.get() != null;
     }
 
     private void read(String input) throws IOException {
@@ -128,12 +147,12 @@ final class ProduceRun {
                 terminal.err().println(file.name() + ": " + Legible.text(opened.found()));
             }
             reader = opened.reader();
-            while (!ended() && reader.next()) {
-                record(file, opened);
-            }
+            readRecords(file, opened);
         } catch (UnreadableInputException e) {
-            isEndOfInput = true;
-            stopReason = name(input) + (e.line() > 0 ? ":" + e.line() : "") + ": " + e.getMessage();
+            if (stopReason == null) {
+                isEndOfInput = true;
+                stopReason = name(input) + (e.line() > 0 ? ":" + e.line() : "") + ": " + e.getMessage();
+            }
         } catch (FileSystemException e) {
             throw e;
         } catch (IOException e) {
@@ -141,6 +160,19 @@ final class ProduceRun {
                     name(input) + " is corrupt" + (reader == null ? "" : " after line " + reader.lineNumber()) + ": "
                             + e.getMessage(),
                     e);
+        }
+    }
+
+    private void readRecords(InputFile file, InputOpener.Opened opened) throws IOException {
+        file.beforeEachRead(this::beforeRead);
+        try {
+            while (!ended() && opened.reader().next()) {
+                record(file, opened);
+            }
+        } catch (CancellationException e) {
+            // The encoder has found a bad line, which the summary reports.
+        } finally {
+            flushEncoder();
         }
     }
 
@@ -155,19 +187,20 @@ final class ProduceRun {
             empty++;
             return;
         }
-        String name = file.name();
-        long number = reader.lineNumber();
+        Line line = new Line(lines, file.name(), reader.lineNumber(), reader.length());
         try {
             if (reader.problem() != null) {
                 throw new BadLineException(reader.problem());
             }
-            send(opened.parser().parse(reader.buffer(), reader.start(), reader.length()), name, number);
-            sentBytes += reader.length();
-            if (opened.isUnchecked()) {
-                warnOfOtherText(reader, name);
+            ProducerRecord record = opened.parser().parse(reader.buffer(), reader.start(), reader.length());
+            if (encoder != null) {
+                encoder.add(Objects.requireNonNull(record.value()), result -> sendEncoded(record, result, line));
+            } else if (send(record, line) && opened.isUnchecked()) {
+                warnOfOtherText(reader, file.name());
             }
         } catch (BadLineException e) {
-            badLine(name + ":" + number + ": " + Legible.text(String.valueOf(e.getMessage())));
+            flushEncoder();
+            badLine(line, String.valueOf(e.getMessage()));
         }
         if (lines % LINES_PER_UPDATE == 0) {
             double done = file.totalBytes() > 0 ? (double) file.bytesRead() / file.totalBytes() : -1;
@@ -187,26 +220,63 @@ final class ProduceRun {
         }
     }
 
-    private void send(ProducerRecord record, String name, long number) throws BadLineException {
-        long order = lines;
+    private void flushEncoder() {
+        if (encoder != null) {
+            encoder.flush();
+        }
+    }
+
+    /** Neither a record nor the report of a bad line may wait for the next line of a pipe. */
+    private void beforeRead() {
+        flushEncoder();
+        if (stopReason != null) {
+            throw new CancellationException();
+        }
+    }
+
+    private void sendEncoded(ProducerRecord record, Schemas.Encoded result, Line line) {
+        if (result.value() == null) {
+            badLine(line, result.error());
+        } else if (!hasFailed()) {
+            send(
+                    new ProducerRecord(
+                            record.topic(),
+                            record.partition(),
+                            record.timestampMillis(),
+                            record.key(),
+                            result.value(),
+                            record.headers()),
+                    line);
+        }
+    }
+
+    /** Returns false if the record is too large, which makes its line a bad one. */
+    private boolean send(ProducerRecord record, Line line) {
         try {
             sink.send(record, (metadata, error) -> {
                 if (error == null) {
                     acknowledged.incrementAndGet();
                 } else {
                     Failures kind = error.effect() == Effect.NOT_WRITTEN ? notStored : uncertain;
-                    kind.add(new Failure(order, name + ":" + number, error));
+                    kind.add(new Failure(line.order(), line.place(), error));
                 }
             });
+            sentBytes += line.bytes();
+            return true;
         } catch (MillraceException e) {
-            if (e.code() == ErrorCode.BATCH_TOO_LARGE) {
-                throw new BadLineException(e.getMessage() == null ? "the record is too large" : e.getMessage(), e);
+            if (e.code() != ErrorCode.BATCH_TOO_LARGE) {
+                throw e;
             }
-            throw e;
+            badLine(line, String.valueOf(e.getMessage()));
+            return false;
         }
     }
 
-    private void badLine(String message) {
+    private void badLine(Line line, String reason) {
+        if (stopReason != null) {
+            return;
+        }
+        String message = line.place() + ": " + Legible.text(reason);
         bad++;
         if (onError == OnError.STOP) {
             stopReason = message;

@@ -69,7 +69,7 @@ class ProduceRunTest {
                 return opener.open(file);
             }
         };
-        return new ProduceRun(terminal, sink, inputs, onError, false);
+        return new ProduceRun(terminal, sink, inputs, null, onError, false);
     }
 
     @Test

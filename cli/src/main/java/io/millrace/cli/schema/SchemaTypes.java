@@ -1,0 +1,41 @@
+package io.millrace.cli.schema;
+
+import io.millrace.cli.command.JsonObject;
+import io.millrace.client.Schemas;
+import java.io.IOException;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.TypeConversionException;
+
+/** Detects the format of a schema file. */
+final class SchemaTypes {
+    private static final Pattern PROTOBUF_SYNTAX = Pattern.compile("^\\h*syntax\\h*=", Pattern.MULTILINE);
+
+    private SchemaTypes() {}
+
+    /** Returns the format, or null if it is ambiguous. Both Avro and JSON schemas are commonly named *.json. */
+    static Schemas.@Nullable Type detect(String file, String text) throws IOException {
+        String name = file.toLowerCase(Locale.ROOT);
+        if (name.endsWith(".avsc")) {
+            return Schemas.Type.AVRO;
+        }
+        if (name.endsWith(".proto") || PROTOBUF_SYNTAX.matcher(text).find()) {
+            return Schemas.Type.PROTOBUF;
+        }
+        try {
+            return ofKeywords(new JsonObject.Converter().convert(text).fields());
+        } catch (TypeConversionException e) {
+            return null;
+        }
+    }
+
+    private static Schemas.@Nullable Type ofKeywords(Map<String, @Nullable Object> keywords) {
+        return switch (String.valueOf(keywords.get("type"))) {
+            case "record", "enum", "fixed", "map" -> Schemas.Type.AVRO;
+            case "object" -> Schemas.Type.JSON;
+            default -> keywords.containsKey("$schema") || keywords.containsKey("properties") ? Schemas.Type.JSON : null;
+        };
+    }
+}

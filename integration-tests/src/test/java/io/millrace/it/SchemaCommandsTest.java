@@ -1,0 +1,178 @@
+package io.millrace.it;
+
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.millrace.broker.fixture.Shared;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.Schemas;
+import io.millrace.it.cluster.CliTool;
+import io.millrace.v1.ListSubjectsRequest;
+import io.millrace.v1.SchemaServiceGrpc;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PipedInputStream;
+import java.io.PipedOutputStream;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(180)
+final class SchemaCommandsTest {
+    private static final ManualPage PAGE = ManualPage.of("develop/schemas.md");
+    private static final String ORDER = PAGE.block("Register a schema", 1);
+    private static final String TEA = "{\"item\":\"tea\",\"count\":2}";
+    private static final String PRODUCE = "produce orders --schema orders-value";
+
+    private TestBroker broker;
+    private CliTool cli;
+    private Path file;
+
+    @BeforeEach
+    void start(@Shared TestBroker shared, @TempDir Path directory) throws IOException {
+        broker = shared;
+        cli = CliTool.in(directory, "127.0.0.1:" + broker.port("grpc"));
+        file = Files.writeString(directory.resolve("order.avsc"), ORDER);
+        run(0, "topic create orders --partitions 1");
+        assertThat(run(0, "schema register orders-value order.avsc"))
+                .isEqualTo("registered version 1 of orders-value, with ID 1\n");
+    }
+
+    @Test
+    void filesOfWindowsRegisterLikeCleanOnes() throws IOException {
+        for (Charset charset : List.of(UTF_8, UTF_16LE)) {
+            Files.writeString(file, "\uFEFF" + ORDER.replace("\n", "\r\n"), charset);
+            assertThat(run(0, "schema register orders-value order.avsc")).startsWith("already registered as version 1");
+        }
+    }
+
+    @Test
+    void checksShowsAndDeletesVersions() {
+        String incompatible = ORDER.replace("\"int\"", "\"boolean\"");
+        assertThat(run(5, "schema check orders-value -", incompatible)).contains("incompatible", "count");
+        assertThat(run(5, "schema register orders-value -", incompatible)).contains("INCOMPATIBLE_SCHEMA", "count");
+        assertThat(run(5, "schema check orders-value -", ORDER.replace("\"int\"", "\"itn\"")))
+                .contains("INVALID_SCHEMA", "itn");
+        assertThat(run(0, "schema check misspelled -", incompatible)).contains("has no version");
+        String wider = ORDER.replace("\"int\"", "\"long\"");
+        assertThat(run(0, "schema check orders-value -", wider)).startsWith("compatible");
+        run(0, "schema register orders-value -", wider);
+
+        assertThat(run(0, "schema list")).containsPattern("orders-value +AVRO +2 +2 +BACKWARD");
+        assertThat(run(0, "schema show orders-value -o json")).contains("long", "[ 1, 2 ]");
+        assertThat(run(0, "schema show orders-value --version 1")).contains("\"int\"");
+
+        run(2, "schema delete orders-value");
+        run(2, "schema delete orders-value --version 0 --yes");
+        run(5, "schema delete orders-value --permanent --yes");
+        run(0, "schema delete orders-value --version 1 --yes");
+        run(6, "schema show orders-value --version 1");
+        run(0, "schema delete orders-value --yes");
+        assertThat(run(0, "schema show --id 1")).contains("deleted version 1 of orders-value");
+        run(0, "schema delete orders-value --permanent --yes");
+        run(6, "schema show --id 1");
+        run(6, PRODUCE, TEA);
+    }
+
+    @Test
+    void adoptsATopicOfAnotherRegistry() {
+        run(0, "topic alter _schemas --set schemas.owner=none");
+        run(0, "produce _schemas --format lines --key-separator =", "not=json");
+
+        assertThat(run(0, "schema adopt --dry-run"))
+                .contains("would adopt 1 subject with 1 version", "found 1 unreadable");
+        assertThat(run(5, "schema register other order.avsc")).contains("millrace schema adopt");
+        assertThat(run(0, "schema adopt")).startsWith("adopted");
+        assertThat(run(0, "schema register other order.avsc")).contains("with ID 1\n");
+    }
+
+    @Test
+    void producesInOrderUpToTheFirstBadLine() {
+        List<String> good = IntStream.range(0, 2500)
+                .mapToObj(count -> TEA.replace("2", "" + count))
+                .toList();
+        String bad = "\n{\"item\":\"tea\",\"count\":\"many\"}\n" + TEA + "\nnot JSON\n";
+
+        assertThat(run(5, PRODUCE, String.join("\n", good) + bad))
+                .contains("(stdin):2501: ", "count", "2,500 records before it");
+        assertThat(run(0, "consume orders --from start --decode --quiet").lines())
+                .containsExactlyElementsOf(good);
+        assertThat(run(0, PRODUCE + " --on-error skip", TEA + bad))
+                .containsSubsequence("(stdin):2: ", "(stdin):4: ", "2 records stored");
+        assertThat(run(5, PRODUCE + " --message Order", TEA)).contains("requires a Protobuf schema");
+    }
+
+    @Test
+    void doesNotWaitForMoreLinesOfAPipe() throws Exception {
+        try (PipedOutputStream writer = new PipedOutputStream();
+                InputStream pipe = new PipedInputStream(writer)) {
+            var produce = CompletableFuture.supplyAsync(() -> cli.runWith(pipe, Map.of(), PRODUCE.split(" ", -1)));
+            writer.write((TEA + "\n").getBytes(UTF_8));
+            writer.flush();
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() ->
+                            assertThat(run(0, "consume orders --from start")).contains("tea"));
+
+            writer.write("{}\n".getBytes(UTF_8));
+            writer.flush();
+            assertThat(produce.get().err()).contains("(stdin):2: ");
+        }
+    }
+
+    @Test
+    void splitsLargeRequestsAndResponses() {
+        byte[] large = TEA.replace("tea", "x".repeat(800_000)).getBytes(UTF_8);
+        List<byte[]> values = new ArrayList<>(Collections.nCopies(6, large));
+        values.addAll(List.of(new byte[5_000_000], new byte[] {-1}));
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.port("grpc"))) {
+            List<Schemas.Encoded> results = client.schemas().encode(1, null, values);
+
+            assertThat(results.subList(0, 6))
+                    .allSatisfy(result -> assertThat(result.value()).hasSize(800_009));
+            assertThat(results.get(6).error()).contains("longer than");
+            assertThat(results.get(7).error()).contains("UTF-8");
+        }
+    }
+
+    @Test
+    void listsSubjectsInPages() {
+        run(0, "schema register orders-key order.avsc");
+        run(0, "schema register other order.avsc");
+        var service = SchemaServiceGrpc.newBlockingStub(broker.channel());
+        var request = ListSubjectsRequest.newBuilder().setContains("ORDERS").setLimit(1);
+
+        var first = service.listSubjects(request.build());
+        var last = service.listSubjects(
+                request.setAfter(first.getSubjects(0).getSubject()).build());
+
+        assertThat(first.getMore()).isTrue();
+        assertThat(last.getSubjects(0).getSubject()).isEqualTo("orders-value");
+        assertThat(last.getMore()).isFalse();
+    }
+
+    private String run(int exitCode, String command) {
+        return run(exitCode, command, "");
+    }
+
+    private String run(int exitCode, String command, String input) {
+        CliTool.Run run = cli.runWith(
+                input, command.replace("order.avsc", file.toString()).split(" ", -1));
+        assertThat(run.exitCode()).as("%s: %s", command, run).isEqualTo(exitCode);
+        return run.out() + run.err();
+    }
+}
