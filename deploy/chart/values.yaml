@@ -105,13 +105,18 @@ kafka:
 amqp:
   enabled: true
 
+# REST API of the schema registry on port 8081; see docs/develop/schemas.md. In an unsecured cluster, this adds the
+# Service's names to http.console-hosts, which also opens the console to the clients.
+schemaRegistry:
+  enabled: false
+
 # The Service at which clients inside Kubernetes start.
 service:
   type: ClusterIP
   annotations: {}
 
-# Services for clients outside Kubernetes: NAME-outside for gRPC (7070), Kafka (9093) and AMQP (5672), and POD-outside for
-# Kafka on each broker. The network policy opens these ports to every source.
+# Services for clients outside Kubernetes: NAME-outside for gRPC (7070), Kafka (9093), AMQP (5672) and the schema
+# registry (8081), and POD-outside for Kafka on each broker. The network policy opens these ports to every source.
 outside:
   enabled: false
   # LoadBalancer, NodePort, or ClusterIP behind your own proxy.
@@ -131,6 +136,7 @@ outside:
     grpc: 0
     kafka: 0
     amqp: 0
+    schemaRegistry: 0
     # The port of broker 1. Each further broker has the next one.
     firstBroker: 30001
 

@@ -30,6 +30,7 @@ USER 7070:7070
 # MILLRACE_LISTEN_ADVERTISED_HOST to a host name that they can resolve.
 # Port 9092 is the Kafka listener and 5672 the AMQP listener, unless they are in use. Set a port to -1 to disable its listener.
 # Port 15672 is the management HTTP API. A secured broker opens it with MILLRACE_AMQP_MANAGEMENT_PORT=15672.
+# Port 8081 is the REST API of the schema registry. Open it with MILLRACE_SCHEMA_REGISTRY_PORT=8081.
 # LANG also applies to commands that you run with `docker exec`.
 # The service profile enables the optimizing compiler, even with few CPUs. The Compose file and the chart inherit it.
 ENV LANG=C.UTF-8 \
@@ -38,10 +39,11 @@ ENV LANG=C.UTF-8 \
     MILLRACE_LISTEN_HOST=0.0.0.0 \
     MILLRACE_LISTEN_ADVERTISED_HOST=localhost \
     MILLRACE_KAFKA_PORT=if-free \
+    MILLRACE_SCHEMA_REGISTRY_HOST=0.0.0.0 \
     MILLRACE_AMQP_HOST=0.0.0.0 \
     MILLRACE_AMQP_PORT=if-free
 VOLUME /var/lib/millrace
-EXPOSE 7070 7071 7072 7073 7074 9092 5672 15672
+EXPOSE 7070 7071 7072 7073 7074 9092 5672 15672 8081
 HEALTHCHECK --interval=10s --timeout=3s --start-period=5m \
     CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/7071 && printf 'GET /livez HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q live <&3"]
 # As process 1, the launcher forwards signals and reaps orphans.

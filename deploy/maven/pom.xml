@@ -227,6 +227,12 @@
                   <include>org.webjars.npm:lit-html</include>
                   <include>org.hdrhistogram:HdrHistogram</include>
                   <include>org.apache.kafka:kafka-clients</include>
+                  <include>org.apache.avro:avro</include>
+                  <include>com.squareup.wire:*</include>
+                  <include>com.squareup.okio:*</include>
+                  <include>org.jetbrains.kotlin:kotlin-stdlib</include>
+                  <include>com.networknt:json-schema-validator</include>
+                  <include>com.ethlo.time:itu</include>
                   <include>at.yawk.lz4:lz4-java</include>
                 </includes>
                 <excludes>
@@ -245,6 +251,7 @@
                   <artifact>com.google.api.grpc:*</artifact>
                   <includes>
                     <include>com/google/rpc/**</include>
+                    <include>google/type/*.proto</include>
                   </includes>
                 </filter>
                 <filter>
@@ -256,6 +263,12 @@
                   <excludes>
                     <exclude>org/apache/kafka/shaded/**</exclude>
                   </excludes>
+                </filter>
+                <filter>
+                  <artifact>com.squareup.wire:*</artifact>
+                  <includes>
+                    <include>**/*.class</include>
+                  </includes>
                 </filter>
                 <filter>
                   <artifact>at.yawk.lz4:lz4-java</artifact>
@@ -282,7 +295,12 @@
                     <exclude>META-INF/NOTICE*</exclude>
                     <exclude>META-INF/*.kotlin_module</exclude>
                     <exclude>META-INF/proguard/**</exclude>
-                    <exclude>**/*.proto</exclude>
+                    <!-- The files in google/ remain, because schemas can import them. -->
+                    <exclude>millrace/**/*.proto</exclude>
+                    <exclude>grpc/**/*.proto</exclude>
+                    <exclude>**/*.kotlin_builtins</exclude>
+                    <exclude>META-INF/DEPENDENCIES</exclude>
+                    <exclude>THIRD-PARTY.txt</exclude>
                   </excludes>
                 </filter>
               </filters>
@@ -346,6 +364,30 @@
                 <relocation>
                   <pattern>net.jpountz</pattern>
                   <shadedPattern>io.millrace.testkit.shaded.net.jpountz</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.apache.avro</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.org.apache.avro</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.squareup.wire</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.com.squareup.wire</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>okio.</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.okio.</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>kotlin.</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.kotlin.</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.networknt</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.com.networknt</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>com.ethlo</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.com.ethlo</shadedPattern>
                 </relocation>
                 <!-- The client has classes of these names, made for its own protobuf. -->
                 <relocation>

@@ -47,6 +47,8 @@ kafka:
   outside: []
 amqp:
   enabled: true
+schemaRegistry:
+  enabled: false
 service:
   type: ClusterIP
   annotations: {}
@@ -61,6 +63,7 @@ outside:
     grpc: 0
     kafka: 0
     amqp: 0
+    schemaRegistry: 0
     firstBroker: 30001
 console:
   service:

@@ -69,6 +69,9 @@ cluster.seeds: {{ range $i := until (int .Values.seeds) }}{{ if $i }},{{ end }}{
 kafka.port: {{ $ports.kafka | default -1 }}
 amqp.port: {{ $ports.amqp | default -1 }}
 amqp.management-port: {{ $ports.management | default -1 }}
+{{- with get $ports "schema-registry" }}
+schema-registry.port: {{ . }}
+{{- end }}
 {{- with include "millrace.security" . }}
 security: {{ quote . }}
 {{- end }}
@@ -89,8 +92,14 @@ definitions.file: /etc/millrace/declared/definitions.json
 {{- if .Values.mirrorSecret }}
 mirror.sources: /etc/millrace/mirror
 {{- end }}
-{{- if and .Values.console.ingress.enabled (not (include "millrace.isSecured" .)) }}
-http.console-hosts: {{ print .Values.console.ingress.host ",localhost" | quote }}
+{{- $hosts := list }}
+{{- if .Values.console.ingress.enabled }}{{ $hosts = list .Values.console.ingress.host "localhost" }}{{ end }}
+{{- if .Values.schemaRegistry.enabled }}
+{{- $service := print $name "." .Release.Namespace }}
+{{- $hosts = concat $hosts (list $name $service (print $service ".svc") (print $service ".svc.cluster.local")) }}
+{{- end }}
+{{- if and $hosts (not (include "millrace.isSecured" .)) }}
+http.console-hosts: {{ join "," $hosts | quote }}
 {{- end }}
 {{- end }}
 

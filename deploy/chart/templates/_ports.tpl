@@ -9,6 +9,9 @@ kafka: 9092
 amqp: 5672
 management: 15672
 {{- end }}
+{{- if .Values.schemaRegistry.enabled }}
+schema-registry: 8081
+{{- end }}
 {{- end }}
 
 {{- define "millrace.insidePorts" -}}
@@ -28,6 +31,9 @@ kafka-outside: 9093
 {{- end }}
 {{- if and .Values.amqp.enabled .Values.outside.enabled }}
 amqp: 5672
+{{- end }}
+{{- if and .Values.schemaRegistry.enabled .Values.outside.enabled }}
+schema-registry: 8081
 {{- end }}
 {{- end }}
 

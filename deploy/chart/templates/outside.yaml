@@ -22,8 +22,9 @@ spec:
     - name: {{ $name }}
       port: {{ $port }}
       targetPort: {{ $target }}
-      {{- if and (eq $outside.type "NodePort") (get $outside.nodePorts $name) }}
-      nodePort: {{ get $outside.nodePorts $name }}
+      {{- $nodePort := get $outside.nodePorts (replace "schema-registry" "schemaRegistry" $name) }}
+      {{- if and (eq $outside.type "NodePort") $nodePort }}
+      nodePort: {{ $nodePort }}
       {{- end }}
     {{- end }}
 {{- if .Values.kafka.enabled }}

@@ -88,7 +88,7 @@ Or disable security, which gives every client full access: --set security=off
 {{- if and $v.outside.enabled (eq $v.outside.type "NodePort") }}
   {{- $ports := list }}{{ $first := int $v.outside.nodePorts.firstBroker }}
   {{- if $v.kafka.enabled }}{{ $ports = untilStep $first (add $first $replicas | int) 1 }}{{ end }}
-  {{- range $name, $port := pick $v.outside.nodePorts "grpc" "kafka" "amqp" }}
+  {{- range $name, $port := pick $v.outside.nodePorts "grpc" "kafka" "amqp" "schemaRegistry" }}
     {{- if and $port (has (int $port) $ports) }}
       {{- fail (printf "outside.nodePorts.%s is %v, which a broker or another protocol uses. Choose another port." $name $port) }}
     {{- end }}

@@ -8,6 +8,7 @@ tls:
   authorities: {configMap: bundle}
   clients: {issuerRef: {name: public, kind: ClusterIssuer}, dnsNames: [millrace.example.org]}
 admin: {user: ann, secret: first}
+schemaRegistry: {enabled: true}
 service: {type: LoadBalancer, annotations: {internal: true}}
 outside:
   enabled: true

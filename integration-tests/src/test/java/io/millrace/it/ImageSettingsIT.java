@@ -37,10 +37,11 @@ final class ImageSettingsIT {
                 .forEach(found -> image.put(found.group(1), found.group(2).replace("0.0.0.0", ADDRESS)));
         assertThat(image)
                 .containsEntry("MILLRACE_KAFKA_PORT", "if-free")
-                .containsEntry("MILLRACE_AMQP_PORT", "if-free");
+                .containsEntry("MILLRACE_AMQP_PORT", "if-free")
+                .doesNotContainKey("MILLRACE_SCHEMA_REGISTRY_PORT");
         return ForkedBroker.in(directory)
                 .environment(image)
-                .with("--security", security, "--kafka-port", "0", "--amqp-port", "0")
+                .with("--security", security, "--kafka-port", "0", "--amqp-port", "0", "--schema-registry-port", "0")
                 .start();
     }
 
@@ -54,6 +55,7 @@ final class ImageSettingsIT {
             assertThat(ready).contains(protocol + " " + ADDRESS + ":" + port);
             new Socket(InetAddress.getByName(ADDRESS), port).close();
         }
+        new Socket(InetAddress.getByName(ADDRESS), broker.port("schemaRegistryPort")).close();
     }
 
     @Test

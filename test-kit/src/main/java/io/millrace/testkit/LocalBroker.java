@@ -53,6 +53,7 @@ final class LocalBroker implements AutoCloseable {
                 .set("http.port", "0")
                 .set("kafka.port", "0")
                 .set("amqp.port", "0")
+                .set("schema-registry.port", "0")
                 .set("kafka.group-initial-delay", "0s")
                 .set("storage.segment-bytes", "4MiB")
                 .set("stop.grace", "1s")
@@ -69,7 +70,13 @@ final class LocalBroker implements AutoCloseable {
 
     Sandbox sandbox() {
         return new Sandbox(
-                address("grpc"), address("kafka"), address("amqp"), clock, tidying, sandboxes.incrementAndGet());
+                address("grpc"),
+                address("kafka"),
+                address("amqp"),
+                address("schema-registry"),
+                clock,
+                tidying,
+                sandboxes.incrementAndGet());
     }
 
     @Override

@@ -22,6 +22,7 @@ public final class Sandbox implements AutoCloseable {
     private final String bootstrap;
     private final String kafkaAddress;
     private final String amqpAddress;
+    private final String registryAddress;
     private final TestClock clock;
     private final Tidying tidying;
     private final String suffix;
@@ -32,10 +33,18 @@ public final class Sandbox implements AutoCloseable {
     /** A client of this sandbox. */
     private record Guest(MillraceClient client, ClientTime time, Line line) {}
 
-    Sandbox(String bootstrap, String kafkaAddress, String amqpAddress, TestClock clock, Tidying tidying, int number) {
+    Sandbox(
+            String bootstrap,
+            String kafkaAddress,
+            String amqpAddress,
+            String registryAddress,
+            TestClock clock,
+            Tidying tidying,
+            int number) {
         this.bootstrap = bootstrap;
         this.kafkaAddress = kafkaAddress;
         this.amqpAddress = amqpAddress;
+        this.registryAddress = registryAddress;
         this.clock = clock;
         this.tidying = tidying;
         this.suffix = "-" + number;
@@ -77,6 +86,11 @@ public final class Sandbox implements AutoCloseable {
     /** Returns {@code bootstrap.servers} for Kafka clients. All tests share their topics and groups, so use {@link #name}. */
     public String kafkaBootstrapServers() {
         return kafkaAddress;
+    }
+
+    /** Returns {@code schema.registry.url} for serializers. All tests share the subjects, which are not deleted. */
+    public String schemaRegistryUrl() {
+        return "http://" + registryAddress;
     }
 
     /** Returns the URI for AMQP clients. It selects the {@link #virtualHost}, so queues and exchanges can have any name. */

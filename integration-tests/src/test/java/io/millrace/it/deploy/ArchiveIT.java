@@ -130,6 +130,20 @@ final class ArchiveIT {
         }
     }
 
+    @Test
+    void encodesAndDecodesEachSchemaFormat() {
+        shell.run("""
+                broker one
+                millrace context set one --bootstrap 127.0.0.1:$(port one grpc) --use
+                for type in avsc proto json; do
+                    millrace topic create $type --partitions 1
+                    millrace schema register $type "$RELEASE/integration-tests/clients/schemas/customer.$type"
+                    echo '{"name": "ann"}' | millrace produce $type --schema $type
+                    millrace consume $type --from start --decode | grep -x '{"name":"ann"}'
+                done
+                """);
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
         with_javac           | stored, billed ada, billed bob, thanked ada, thanked bob

@@ -299,6 +299,22 @@ final class ChartIT {
     }
 
     @Test
+    void schemaRegistryOpensOnlyOnRequest() {
+        assertThat(shell.run("helm template millrace chart " + OPEN)).doesNotContain("schema-registry");
+        assertThat(
+                        shell.run(
+                                "helm template millrace chart " + OPEN + "--set schemaRegistry.enabled=true "
+                                        + values(
+                                                "outside: {enabled: true, type: NodePort, host: a, nodePorts: {schemaRegistry: 30081}}")))
+                .contains(
+                        "schema-registry.port=8081",
+                        "http.console-hosts=millrace,millrace.logs,millrace.logs.svc,",
+                        "containerPort: 8081",
+                        "- port: schema-registry",
+                        "nodePort: 30081");
+    }
+
+    @Test
     void hookPodsAreAdmittedButAreNoBrokers() {
         JsonNode policy = rendered("networkpolicy", EVERYTHING).path("spec");
         List<JsonNode> guard = renderAll("guard", EVERYTHING);

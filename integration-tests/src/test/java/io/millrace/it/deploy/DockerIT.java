@@ -111,6 +111,9 @@ final class DockerIT {
         follow("Three containers", 2);
         client.writeRecords();
         client.assertRecordsAndHealth();
+
+        shell.run("MILLRACE_SECURITY=off compose -f deploy/docker/schema-registry.yaml up --wait");
+        assertThat(shell.run("curl -fsS http://localhost:8281/schemas/types")).contains("AVRO");
     }
 
     @Test

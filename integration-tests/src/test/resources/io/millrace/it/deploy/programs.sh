@@ -94,12 +94,12 @@ test_kit() { # BOOT-VERSION GROUP:ARTIFACT...
     local each
     project "$(block testing.md xml millrace-test-kit && dependencies "${@:2}" org.springframework.boot:spring-boot-starter-test)" "$1"
     mkdir -p src/test/java/shop
-    for each in SpringKafkaTest SpringAmqpTest; do
+    for each in SpringKafkaTest SpringAmqpTest SchemaRegistryTest; do
         sed -e /FullStage/d -e 's/^package .*/package shop; import io.millrace.testkit.*;/' \
             "$CHECKOUT/test-kit/src/test/java/io/millrace/testkit/$each.java" >"src/test/java/shop/$each.java"
     done
     maven test -Dspring.kafka.producer.compression-type=lz4
-    cat target/surefire-reports/shop.Spring{Kafka,Amqp}Test.txt
+    cat target/surefire-reports/shop.{SpringKafka,SpringAmqp,SchemaRegistry}Test.txt
 }
 
 test_kit_with_boot_3() {
