@@ -63,7 +63,9 @@ public final class AvroSchema implements ParsedSchema {
 
     @Override
     public List<String> incompatibilitiesWith(ParsedSchema writer) {
-        return AvroCompatibility.check(schema, ((AvroSchema) writer).schema);
+        AvroSchema other = (AvroSchema) writer;
+        boolean isSame = referenced.isEmpty() && canonicalText.equals(other.canonicalText);
+        return isSame ? List.of() : AvroCompatibility.check(schema, other.schema);
     }
 
     @Override

@@ -20,7 +20,7 @@ import org.apache.avro.util.internal.Accessor;
  * defaults are not validated, because other registries hold schemas that would fail.
  */
 record AvroTypes(Map<String, Schema> named, String namespace) {
-    private static final int MAX_NAME_LENGTH = 1_000;
+    private static final int MAX_NAME_LENGTH = 500;
     private static final Set<String> PRIMITIVES =
             Set.of("null", "boolean", "int", "long", "float", "double", "bytes", "string");
     private static final Set<String> TYPE_KEYS =

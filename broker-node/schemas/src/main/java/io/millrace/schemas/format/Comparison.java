@@ -13,7 +13,7 @@ public abstract class Comparison {
 
     protected final Budget budget = new Budget(
             3_000_000,
-            3 * SchemaLimits.MAX_DEPTH,
+            SchemaLimits.MAX_DEPTH,
             "the schemas are too complex to compare. Simplify them, or use the compatibility level NONE");
 
     private final Map<Object, List<Problem>> results = new HashMap<>();

@@ -45,6 +45,11 @@ final class JsonLinker {
             return new Place(child, full.substring(Math.max(0, full.length() - 200)), resource, base, draft);
         }
 
+        /** Up to draft 7, the keywords beside a {@code $ref} have no effect. */
+        boolean isOnlyRef() {
+            return node.has("$ref") && draft.contains("draft-0");
+        }
+
         JsonNode require(boolean condition, String reason) throws InvalidSchemaException {
             if (!condition) {
                 throw invalid(reason);
@@ -60,7 +65,7 @@ final class JsonLinker {
     private record Ref(Place place, ObjectNode keywords) {}
 
     Subschema linkAll(JsonNode document, Map<String, String> references) throws InvalidSchemaException {
-        Subschema root = Subschema.of(document("", document));
+        JsonNode root = document("", document);
         for (Map.Entry<String, String> reference : references.entrySet()) {
             try {
                 document(reference.getKey(), JsonText.readSchema(reference.getValue(), true));
@@ -71,7 +76,7 @@ final class JsonLinker {
         for (Ref ref = refs.poll(); ref != null; ref = refs.poll()) {
             ref.keywords().withArrayProperty("allOf").add(link(target(ref.place())));
         }
-        return root;
+        return Subschema.of(root);
     }
 
     private JsonNode document(String name, JsonNode node) throws InvalidSchemaException {
@@ -90,13 +95,13 @@ final class JsonLinker {
         Subschema schema = new Subschema();
         linked.put(node, schema);
         outer.require(linked.size() <= MAX_SUBSCHEMAS, "exceeds the limit of " + MAX_SUBSCHEMAS + " subschemas");
-        Place place = identified(outer);
+        Place place = outer.isOnlyRef() ? outer : identified(outer);
         for (Map.Entry<String, JsonNode> entry : node.properties()) {
             keyword(entry.getKey(), place.child(entry.getKey(), entry.getValue()), place, schema.keywords);
         }
         modernize(schema.keywords);
-        if (node.has("$ref") && place.draft().contains("draft-0")) {
-            schema.keywords.removeAll(); // Up to draft 7, the keywords beside a $ref have no effect.
+        if (place.isOnlyRef()) {
+            schema.keywords.removeAll();
         }
         return schema.link();
     }

@@ -61,7 +61,7 @@ public final class JsonSchema implements ParsedSchema {
     public byte[] encode(String json, @Nullable String message) throws InvalidDataException {
         JsonNode value = JsonText.readValue(json);
         try {
-            new JsonValidator(Budget.forEncoding(json, 4 * SchemaLimits.MAX_DEPTH)).check(root, value);
+            new JsonValidator(Budget.forEncoding(json, 2 * SchemaLimits.MAX_DEPTH)).check(root, value);
             return StrictUtf8.bytes(SchemaLimits.withoutByteOrderMark(json).strip());
         } catch (ProblemException e) {
             throw new InvalidDataException(e.getMessage());

@@ -17,6 +17,7 @@ final class Subschema {
     static final List<String> TYPES = List.of("null", "boolean", "string", "integer", "number", "array", "object");
     static final Subschema ANY = new Subschema();
     static final Subschema NONE = ofTypes(List.of());
+    private static final int MAX_SKIPPED = 4;
 
     final ObjectNode keywords = JsonNodeFactory.instance.objectNode();
 
@@ -26,11 +27,19 @@ final class Subschema {
         return schema;
     }
 
-    /** Returns the schema for a link, a boolean or a missing node. */
+    /** Returns the schema for a link, a boolean or a missing node. It skips schemas that consist of one {@code $ref}. */
     static Subschema of(JsonNode link) {
-        return link.get(LINK) instanceof POJONode target
-                ? (Subschema) target.getPojo()
-                : link.asBoolean(true) ? ANY : NONE;
+        JsonNode next = link;
+        for (int skipped = 0; next.path(LINK).isPojo(); skipped++) {
+            Subschema schema = (Subschema) ((POJONode) next.get(LINK)).getPojo();
+            if (skipped == MAX_SKIPPED
+                    || schema.keywords.size() != 1
+                    || schema.get("allOf").size() != 1) {
+                return schema;
+            }
+            next = schema.get("allOf").get(0);
+        }
+        return next.asBoolean(true) ? ANY : NONE;
     }
 
     JsonNode link() {

@@ -144,6 +144,12 @@ final class AvroSchemaTest {
     }
 
     @Test
+    void aSchemaWithAnAmbiguousAliasReadsItself() throws Exception {
+        String text = record("R", "{'name':'a','type':'int','aliases':['b']},{'name':'b','type':'int'}");
+        assertThat(parse(text).incompatibilitiesWith(parse(text))).isEmpty();
+    }
+
+    @Test
     void aSharedTypeIsComparedOnce() throws Exception {
         assertThat(parse(doubling("int", 31)).incompatibilitiesWith(parse(doubling("long", 31))))
                 .hasSize(10)

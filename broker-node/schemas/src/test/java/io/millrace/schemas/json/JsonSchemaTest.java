@@ -113,6 +113,7 @@ final class JsonSchemaTest {
             {'items':[{'type':'string'}],'additionalItems':false} | ['a'] | ['a','b']
             {'dependencies':{'a':['b']}} | {'b':1} | {'a':1}
             {'$schema':'draft-07','$ref':'#/a%20b','a b':{'minimum':1},'maximum':1} | 2 | 0
+            {'$schema':'draft-07','items':{'$id':'x','$ref':'#/a'},'a':{'minimum':1}} | [1] | [0]
             {'$ref':'#/a','a':{'minimum':1},'maximum':1} | 1 | 2
             {'allOf':[{'properties':{'a':{}}}],'unevaluatedProperties':false} | {'a':1} | {'b':1}
             """)
