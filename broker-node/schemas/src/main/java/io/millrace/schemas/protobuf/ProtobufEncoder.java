@@ -1,0 +1,179 @@
+package io.millrace.schemas.protobuf;
+
+import static com.google.common.base.Preconditions.checkArgument;
+import static io.millrace.schemas.protobuf.JsonForm.require;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.IntNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.EnumDescriptor;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.Durations;
+import com.google.protobuf.util.Timestamps;
+import io.millrace.schemas.format.Budget;
+import io.millrace.schemas.format.InvalidDataException;
+import io.millrace.schemas.format.ProblemException;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.Callable;
+
+/** Converts one JSON value to a payload. It also accepts the JSON names of fields, and numbers in quotes. */
+final class ProtobufEncoder {
+    private final Budget budget = JsonForm.budget();
+
+    byte[] encode(Descriptor type, JsonNode json) throws InvalidDataException {
+        try {
+            return Messages.payload(message(type, json));
+        } catch (IOException | ProblemException e) {
+            throw new InvalidDataException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private Message message(Descriptor type, JsonNode json) {
+        budget.enter();
+        budget.spend(type.getFields().size());
+        var message = DynamicMessage.newBuilder(type);
+        switch (JsonForm.of(type)) {
+            case OBJECT -> object(message, json);
+            case WRAPPER -> field(message, type.findFieldByNumber(1), json);
+            case VALUE -> field(message, type.findFieldByName(kind(json)), json.isNull() ? IntNode.valueOf(0) : json);
+            case TIMESTAMP -> {
+                Instant time = expect("a time such as 2030-01-31T12:00:00Z", () -> Instant.parse(json.asText()));
+                require(Timestamps.isValid(time.getEpochSecond(), time.getNano()), "the time is out of range");
+                fill(message, time.getEpochSecond(), time.getNano());
+            }
+            case DURATION -> {
+                var duration = expect("a duration such as 1.5s", () -> Durations.parse(json.asText()));
+                fill(message, duration.getSeconds(), duration.getNanos());
+            }
+            case DECIMAL -> {
+                require(json.isNumber(), "expected a number");
+                var decimal = JsonForm.checked(json.decimalValue());
+                fill(
+                        message,
+                        ByteString.copyFrom(decimal.unscaledValue().toByteArray()),
+                        decimal.precision(),
+                        decimal.scale());
+            }
+        }
+        budget.leave();
+        return message.buildPartial();
+    }
+
+    /** Sets the fields with the numbers 1, 2 and so on. */
+    private static void fill(Message.Builder message, Object... parts) {
+        for (int i = 0; i < parts.length; i++) {
+            message.setField(message.getDescriptorForType().findFieldByNumber(i + 1), parts[i]);
+        }
+    }
+
+    private static String kind(JsonNode json) {
+        return switch (json.getNodeType()) {
+            case OBJECT -> "struct_value";
+            case ARRAY -> "list_value";
+            case BOOLEAN -> "bool_value";
+            case NUMBER -> "number_value";
+            case STRING -> "string_value";
+            default -> "null_value";
+        };
+    }
+
+    private void object(Message.Builder message, JsonNode json) {
+        require(json.isObject(), "expected an object");
+        Map<String, JsonNode> rest = new LinkedHashMap<>();
+        json.forEachEntry(rest::put);
+        for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+            boolean usesJsonName = !json.has(field.getName()) && Options.field(message, field.getJsonName()) == null;
+            JsonNode value = rest.remove(usesJsonName ? field.getJsonName() : field.getName());
+            try {
+                if (value == null || (value.isNull() && !Types.typeName(field).equals("google.protobuf.Value"))) {
+                    require(!field.isRequired(), "the required field is missing");
+                } else {
+                    var oneof = field.getContainingOneof();
+                    require(oneof == null || !message.hasOneof(oneof), "another field of its oneof is set");
+                    field(message, field, value);
+                }
+            } catch (ProblemException e) {
+                throw e.within(field.getName());
+            }
+        }
+        if (!rest.isEmpty()) {
+            throw new ProblemException("the field is unknown, or given twice")
+                    .within(rest.keySet().iterator().next());
+        }
+    }
+
+    private void field(Message.Builder message, FieldDescriptor field, JsonNode json) {
+        if (field.isMapField()) {
+            require(json.isObject(), "expected an object");
+            var pair = field.getMessageType().getFields();
+            json.forEachEntry((key, item) -> {
+                budget.spend(1 + pair.size());
+                var entry = message.newBuilderForField(field);
+                fill(entry, value(pair.get(0), TextNode.valueOf(key)), value(pair.get(1), item));
+                message.addRepeatedField(field, entry.buildPartial());
+            });
+        } else if (field.isRepeated()) {
+            require(json.isArray(), "expected an array");
+            json.forEach(item -> message.addRepeatedField(field, value(field, item)));
+        } else {
+            message.setField(field, value(field, json));
+        }
+    }
+
+    private Object value(FieldDescriptor field, JsonNode json) {
+        budget.spend(1);
+        if (field.getJavaType() != JavaType.MESSAGE) {
+            String type = field.getJavaType() == JavaType.BYTE_STRING ? "bytes in Base64" : Types.typeName(field);
+            return expect("a value of type " + type, () -> scalar(field, json));
+        }
+        return message(field.getMessageType(), json);
+    }
+
+    private static Object scalar(FieldDescriptor field, JsonNode json) {
+        String text = json.asText();
+        checkArgument(json.isTextual()
+                || (field.getJavaType() != JavaType.STRING && field.getJavaType() != JavaType.BYTE_STRING));
+        checkArgument(field.getJavaType() != JavaType.BOOLEAN || text.equals("true") || text.equals("false"));
+        Object value = switch (field.getType()) {
+            case INT32, SINT32, SFIXED32 -> Integer.parseInt(text);
+            case INT64, SINT64, SFIXED64 -> Long.parseLong(text);
+            case UINT32, FIXED32 -> Integer.parseUnsignedInt(text);
+            case UINT64, FIXED64 -> Long.parseUnsignedLong(text);
+            case FLOAT -> Float.parseFloat(text);
+            case DOUBLE -> Double.parseDouble(text);
+            case BOOL -> text.equals("true");
+            case BYTES -> ByteString.copyFrom(Base64.getDecoder().decode(text));
+            case ENUM -> symbol(field.getEnumType(), json);
+            default -> text;
+        };
+        checkArgument(!(value instanceof Number number && Double.isInfinite(number.doubleValue()))
+                || text.endsWith("Infinity"));
+        return value;
+    }
+
+    private static EnumValueDescriptor symbol(EnumDescriptor type, JsonNode json) {
+        var symbol = json.isInt()
+                ? type.findValueByNumberCreatingIfUnknown(json.intValue())
+                : type.findValueByName(json.asText());
+        checkArgument(symbol != null && (symbol.getIndex() >= 0 || !type.isClosed()));
+        return symbol;
+    }
+
+    private static <T> T expect(String expected, Callable<T> parser) {
+        try {
+            return parser.call();
+        } catch (Exception e) {
+            throw new ProblemException("expected " + expected);
+        }
+    }
+}
