@@ -9,6 +9,7 @@ import io.millrace.schemas.format.InvalidSchemaException;
 import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.SchemaParser;
 import io.millrace.schemas.json.JsonSchema;
+import io.millrace.schemas.protobuf.ProtobufSchema;
 import io.millrace.schemas.state.RegistryException;
 import io.millrace.schemas.state.SchemaResolver;
 
@@ -68,7 +69,7 @@ final class RegistryCache {
     private static Object parseOrRefuse(SchemaResolver.Input input) {
         SchemaParser parser = switch (input.type()) {
             case AVRO -> AvroSchema::parse;
-            case PROTOBUF -> throw RegistryException.invalidSchema("Protobuf is not supported.");
+            case PROTOBUF -> ProtobufSchema::parse;
             case JSON -> JsonSchema::parse;
         };
         try {
