@@ -11,6 +11,7 @@ import io.millrace.time.Time;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -204,6 +205,14 @@ public final class MillraceClient implements AutoCloseable {
     /** Starts building a search for records of a topic. */
     public SearchBuilder search(String topic) {
         return new SearchBuilder(calls, topic);
+    }
+
+    /**
+     * Converts the keys and values that begin with a schema ID to JSON. The iterator returns all records in order. It calls a
+     * broker as it advances, so it can block and throw a {@link MillraceException}.
+     */
+    public Iterator<DecodedRecord> decode(List<ConsumerRecord> records) {
+        return new DecodingIterator(calls, records);
     }
 
     Interceptors interceptors() {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * blocks, may take several requests, and throws a {@link MillraceException} on failure.
  */
 public final class QueueInspector {
-    private static final int PAGE = 1_000;
+    static final int PAGE = 1_000;
 
     private final UnaryCalls brokers;
     private final String queue;
@@ -91,6 +91,19 @@ public final class QueueInspector {
         return QueueConsumers.of(brokers.call(
                 Unary.of(getListConsumersMethod()),
                 ListConsumersRequest.newBuilder().setQueue(queue).build()));
+    }
+
+    /**
+     * Starts building a search among the ready, unacked, delayed and dead messages. It leases nothing, and supports neither
+     * {@code follow}, {@code newestFirst} nor {@code keyPartitionOnly}. Its progress counts messages instead of offsets.
+     */
+    public SearchBuilder search() {
+        return new SearchBuilder(new QueueSearch(brokers, queue, MessageView.VIEW_ALL));
+    }
+
+    /** As {@link #search()}, for the messages in one state. */
+    public SearchBuilder search(View view) {
+        return new SearchBuilder(new QueueSearch(brokers, queue, MessageView.valueOf("VIEW_" + view)));
     }
 
     /** Returns up to {@code limit} messages with their content, without leasing or reordering them. */

@@ -14,15 +14,30 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A search that the broker runs. A record must match all conditions. Records of aborted and open transactions are
- * omitted. Not thread safe.
+ * omitted. The conditions also apply to the JSON of keys and values with a schema, which {@link MillraceClient#decode}
+ * returns. Not thread safe.
  */
 public final class SearchBuilder {
-    private final UnaryCalls brokers;
-    private final SearchRequest.Builder request;
+    private final SearchRequest.Builder request = SearchRequest.newBuilder();
+    private final Target target;
+
+    /** Runs searches in a topic or in a queue. */
+    interface Target {
+        SearchProgress search(
+                SearchRequest request, Consumer<ConsumerRecord> matches, Consumer<SearchProgress> listener);
+    }
+
+    SearchBuilder(Target target) {
+        this.target = target;
+    }
 
     SearchBuilder(UnaryCalls brokers, String topic) {
-        this.brokers = brokers;
-        this.request = SearchRequest.newBuilder().setTopic(topic);
+        this((search, matches, listener) -> new SearchRun(
+                        brokers,
+                        search.toBuilder().setTopic(topic).build(),
+                        one -> matches.accept(record(topic, one)),
+                        listener)
+                .run());
     }
 
     /** Requires this key. The key's partition is scanned first. */
@@ -86,6 +101,12 @@ public final class SearchBuilder {
         return this;
     }
 
+    /** Scans each partition backwards, and merges the matches by their timestamps. */
+    public SearchBuilder newestFirst() {
+        request.setNewestFirst(true);
+        return this;
+    }
+
     /** Sets the maximum number of matches. Default: 100. */
     public SearchBuilder limit(long matches) {
         request.setLimit(matches);
@@ -113,21 +134,21 @@ public final class SearchBuilder {
      * Runs the search, and returns how it ended. An interrupt, or an exception from a callback, cancels it. If
      * a leader changes or the broker stops, it continues without a gap or a duplicate.
      *
-     * @param matches called on this thread, in offset order within each partition
+     * @param matches called on this thread, in offset order within each partition, or in reverse with {@link #newestFirst}
      * @param listener called on this thread, after the matches that precede the progress
      * @throws MillraceException on failure; the search can resume from the last progress
      */
     public SearchProgress run(Consumer<ConsumerRecord> matches, Consumer<SearchProgress> listener) {
         try {
-            return new SearchRun(brokers, request.build(), one -> matches.accept(record(one)), listener).run();
+            return target.search(request.build(), matches, listener);
         } catch (FaultException e) {
             throw Failures.of(e);
         }
     }
 
-    private ConsumerRecord record(SubscribedRecord wire) {
+    private static ConsumerRecord record(String topic, SubscribedRecord wire) {
         return new ConsumerRecord(
-                request.getTopic(),
+                topic,
                 wire.getPartition(),
                 wire.getOffset(),
                 wire.getTimestampMillis(),

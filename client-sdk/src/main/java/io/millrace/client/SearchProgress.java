@@ -9,11 +9,25 @@ import java.util.List;
  * @param scannedOffsets includes offsets without a record, such as transaction markers
  * @param scannedBytes as stored
  * @param remaining what was not scanned yet; pass it to {@link SearchBuilder#ranges} to resume, unless it is empty
+ * @param unparsedRecords the number of records that may have been missed, because they could not be decoded or are not JSON
+ * @param unparsedReason the reason for one of them
  */
 public record SearchProgress(
-        State state, long scannedOffsets, long totalOffsets, long scannedBytes, List<OffsetRange> remaining) {
+        State state,
+        long scannedOffsets,
+        long totalOffsets,
+        long scannedBytes,
+        List<OffsetRange> remaining,
+        long unparsedRecords,
+        String unparsedReason) {
     public SearchProgress {
         remaining = List.copyOf(remaining);
+    }
+
+    /** Creates the progress of a search without unparsed records. */
+    public SearchProgress(
+            State state, long scannedOffsets, long totalOffsets, long scannedBytes, List<OffsetRange> remaining) {
+        this(state, scannedOffsets, totalOffsets, scannedBytes, remaining, 0, "");
     }
 
     /** Whether the search has ended, and why. */
@@ -38,6 +52,8 @@ public record SearchProgress(
                 wire.getScannedOffsets(),
                 wire.getTotalOffsets(),
                 wire.getScannedBytes(),
-                wire.getRemainingList().stream().map(OffsetRange::fromWire).toList());
+                wire.getRemainingList().stream().map(OffsetRange::fromWire).toList(),
+                wire.getUnparsed().getCount(),
+                wire.getUnparsed().getReason());
     }
 }

@@ -3,8 +3,11 @@ package io.millrace.client;
 import static io.millrace.v1.FetchServiceGrpc.getSearchMethod;
 
 import io.millrace.client.transport.ServerStream;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.management.wire.SearchLimits;
+import io.millrace.management.wire.SearchTotals;
 import io.millrace.v1.SearchEnd;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.SearchResponse;
@@ -78,11 +81,18 @@ final class SearchRun {
         isAnswering = false;
         try {
             brokers.cluster().rpc().call(ServerStream.of(getSearchMethod()), part, brokers.timeoutNanos(), response -> {
+                if (response.getNewestFirst() != request.getNewestFirst()) {
+                    throw Faults.failed(
+                            ErrorCode.UNSUPPORTED_VERSION,
+                            "topic/" + request.getTopic(),
+                            "The broker runs an older release, which cannot return the newest records first. Upgrade it first.");
+                }
                 isAnswering = true;
                 response.getRecordsList().forEach(matches);
                 matchesLeft -= response.getRecordsCount();
                 report(response.toBuilder()
                         .clearRecords()
+                        .setUnparsed(SearchTotals.sum(earlier.getUnparsed(), response.getUnparsed()))
                         .setScannedOffsets(earlier.getScannedOffsets() + response.getScannedOffsets())
                         .setScannedBytes(earlier.getScannedBytes() + response.getScannedBytes())
                         .setTotalOffsets(Math.max(earlier.getTotalOffsets(), response.getTotalOffsets())));

@@ -86,6 +86,13 @@ class SearchRetryTest {
                 .isInstanceOf(RetriableException.class);
     }
 
+    @Test
+    void failsIfAnOlderBrokerIgnoresTheOrder() {
+        assertThatThrownBy(() -> search(SearchBuilder::newestFirst, completing(0)))
+                .hasMessageContaining("UNSUPPORTED_VERSION");
+        assertThat(found).isEmpty();
+    }
+
     private SearchProgress search(UnaryOperator<SearchBuilder> options, SearchReply... replies) {
         synchronized (broker.state.lock) {
             broker.searchReplies.clear();

@@ -158,10 +158,35 @@ abstract class InspectionCases {
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(bodies(work, View.UNACKED)).containsExactly("1"));
         assertThat(bodies(work, View.READY)).containsExactly("0", "3", "4", "5");
+        List<Long> found = new ArrayList<>();
+        client.queues().inspect(work).search().text(".eu", false).run(one -> found.add(one.offset()));
+        assertThat(found).containsExactly(0L, 1L, 3L, 4L, 5L);
         await().atMost(PATIENCE).until(() -> statistics().oldestMillis() > 0);
         channel.queuePurge(work);
         assertThat(bodies(work, View.READY)).isEmpty();
         assertThat(bodies(work, View.UNACKED)).containsExactly("1");
+    }
+
+    @Test
+    void aSearchMatchesAmqpHeaders() throws Exception {
+        declare(Map.of(), Map.of());
+        for (int tenant = 0; tenant < 3; tenant++) {
+            channel.basicPublish(
+                    "",
+                    work,
+                    new AMQP.BasicProperties.Builder()
+                            .headers(Map.of("tenant", tenant))
+                            .build(),
+                    new byte[1]);
+        }
+        channel.waitForConfirmsOrDie();
+        List<Long> found = new ArrayList<>();
+        client.queues()
+                .inspect(work)
+                .search(View.READY)
+                .header("tenant", "1".getBytes(UTF_8))
+                .run(one -> found.add(one.offset()));
+        assertThat(found).containsExactly(1L);
     }
 
     @Test

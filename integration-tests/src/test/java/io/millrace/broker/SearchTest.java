@@ -17,6 +17,8 @@ import io.millrace.client.OffsetRange;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerConfig;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueInspector;
+import io.millrace.client.QueueSettings;
 import io.millrace.client.RecordMetadata;
 import io.millrace.client.SearchBuilder;
 import io.millrace.client.SearchProgress;
@@ -153,6 +155,85 @@ final class SearchTest {
     }
 
     @Test
+    void findsJsonAsOrdinaryProducersWriteIt() {
+        String escaped = "{\"name\":\"M\\u00fcller\"}";
+        String dotted = "{\"log.level\":\"error\"}";
+        String withId = "\0\0\0\0\b{\"state\":\"open\"}";
+        send(record("a", escaped), record("b", dotted), record("c", withId));
+        assertThat(values(client.search(topic).text("Müller", false))).containsExactly(escaped);
+        assertThat(values(client.search(topic).field("log.level", "error"))).containsExactly(dotted);
+        assertThat(values(client.search(topic).field("state", "open"))).containsExactly(withId);
+    }
+
+    @Test
+    void countsTheUnparsedRecordsThatMeetTheOtherConditions() {
+        send(
+                record("a", "text"),
+                record("a", "{\"b\":"),
+                record("b", "text"),
+                record("a", "{}"),
+                ProducerRecord.of(topic, "a".getBytes(UTF_8), null));
+        SearchProgress end =
+                client.search(topic).key("a".getBytes(UTF_8)).field("a", null).run(record -> {});
+        assertThat(end.unparsedRecords()).isEqualTo(2);
+        assertThat(end.unparsedReason()).contains("not a JSON");
+    }
+
+    @Test
+    void newestFirstMergesPartitionsAndResumesWithExactCounts() {
+        Random random = new Random(1);
+        long base = System.currentTimeMillis() - 10_000;
+        List<ProducerRecord> records = new ArrayList<>();
+        List<Long> expected = new ArrayList<>();
+        for (int i = 0; i < 2_000; i++) {
+            // The large matches exceed the memory of a partition, so windows are read again.
+            String value = i % 4 == 0 ? "text" : "[\"" + "x".repeat(i % 200 == 1 ? 300_000 : 500) + "\"]";
+            records.add(
+                    record("k", value).toPartition(random.nextInt(1 + i / 500)).atTime(base + i));
+            if (i % 4 != 0) {
+                expected.add(0, base + i);
+            }
+        }
+        send(records.toArray(ProducerRecord[]::new));
+        for (SearchBuilder search : List.of(
+                client.search(topic).limit(2_000),
+                client.search(topic).limit(171),
+                client.search(topic).limit(2_000).maxBytes(100_000))) {
+            search.newestFirst().field("0", null);
+            List<Long> found = new ArrayList<>();
+            long unparsed = 0;
+            SearchProgress end;
+            do {
+                end = search.run(record -> found.add(record.timestampMillis()));
+                unparsed += end.unparsedRecords();
+                search.ranges(end.remaining());
+            } while (end.state() != State.COMPLETE);
+            assertThat(found).isEqualTo(expected);
+            assertThat(unparsed).isEqualTo(500);
+        }
+    }
+
+    @Test
+    void searchesAQueueAcrossPagesAndPartitions() {
+        send(record("k", "[7]"));
+        client.queues().create(topic, topic, false, QueueSettings.DEFAULT);
+        send(IntStream.range(0, 3_000)
+                .mapToObj(i -> record("k", i == 0 ? "text" : "[" + i % 1_000 + "," + i + "]")
+                        .toPartition(i / 2_000))
+                .toArray(ProducerRecord[]::new));
+        QueueInspector queue = client.queues().inspect(topic);
+        SearchBuilder search = queue.search().field("0", "7");
+        assertThat(values(search)).containsExactly("[7,7]", "[7,1007]", "[7,2007]");
+        SearchProgress first = search.limit(1).run(record -> {});
+        assertThat(first.state()).isEqualTo(State.MATCH_LIMIT);
+        assertThat(first.unparsedRecords()).isOne();
+        assertThat(values(search.limit(5).ranges(first.remaining()))).containsExactly("[7,1007]", "[7,2007]");
+        assertThat(values(search.ranges(List.of(new OffsetRange(0, 0, 100))))).containsExactly("[7,7]");
+        assertThat(values(queue.search(QueueInspector.View.DEAD))).isEmpty();
+        assertThatThrownBy(() -> values(queue.search().newestFirst())).isInstanceOf(InvalidRequestException.class);
+    }
+
+    @Test
     void omitsOpenAndAbortedRecords() {
         send(record("k", "before"));
         Transactions transactions = client.transactions(topic);
@@ -166,6 +247,7 @@ final class SearchTest {
         transactions.run(open -> open.send(record("k", "committed")));
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(values(client.search(topic))).containsExactly("before", "committed"));
+        assertThat(values(client.search(topic).newestFirst())).containsExactly("committed", "before");
     }
 
     @Test
@@ -211,6 +293,7 @@ final class SearchTest {
         for (SearchBuilder search : List.of(
                 client.search(topic).keyPartitionOnly(),
                 client.search(topic).limit(-1),
+                client.search(topic).newestFirst().follow(),
                 client.search(topic).maxTime(Duration.ofHours(1)),
                 client.search(topic).text("x".repeat(1_025), false),
                 client.search(topic).field("", "x"),

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * {@link InvalidBatchException}. Records before a defect may have been returned by then. Memory stays within the
  * {@link DecodeLimits}. Not thread safe.
  */
-public final class BatchReader implements AutoCloseable {
+public final class BatchReader implements RecordContent, AutoCloseable {
     private static final byte[] NOTHING = {};
 
     /** The minimum size of a record header: two lengths, one byte each. */
@@ -373,6 +373,7 @@ public final class BatchReader implements AutoCloseable {
      * Returns the timestamp in milliseconds since the epoch: the producer's, or the broker's if the batch has type
      * LogAppendTime.
      */
+    @Override
     public long timestamp() {
         return isLogAppendTime ? appendTimestamp : baseTimestamp + timestampDelta;
     }
@@ -436,6 +437,7 @@ public final class BatchReader implements AutoCloseable {
     }
 
     /** Returns the key in an array that the caller may keep. Repeated calls may return the same array. */
+    @Override
     public byte @Nullable [] key() {
         if (isStreamed) {
             loadBefore(VALUE);
@@ -445,6 +447,7 @@ public final class BatchReader implements AutoCloseable {
     }
 
     /** Returns the value in an array that the caller may keep. Repeated calls may return the same array. */
+    @Override
     public byte @Nullable [] value() {
         if (isStreamed) {
             loadBefore(HEADERS);
@@ -469,6 +472,7 @@ public final class BatchReader implements AutoCloseable {
     }
 
     /** Decodes and returns the headers; their values are copies. */
+    @Override
     public List<RecordHeader> headers() {
         if (isStreamed) {
             loadBefore(END);

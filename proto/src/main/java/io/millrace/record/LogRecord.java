@@ -9,4 +9,5 @@ import org.jspecify.annotations.Nullable;
  * @param timestamp milliseconds since the epoch
  */
 public record LogRecord(
-        long offset, long timestamp, byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers) {}
+        long offset, long timestamp, byte @Nullable [] key, byte @Nullable [] value, List<RecordHeader> headers)
+        implements RecordContent {}

@@ -12,7 +12,7 @@ import java.util.Map;
  */
 public final class SchemaIds {
     /** The size of the zero byte and the ID. */
-    private static final int PREFIX_BYTES = 5;
+    public static final int PREFIX_BYTES = 5;
 
     /** The maximum number of different IDs in one batch. */
     static final int MAX_IDS = 1_000;

@@ -1,6 +1,10 @@
 package io.millrace.cli.output;
 
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +23,22 @@ public final class Legible {
     /** Returns the text on one line. */
     public static String text(String text) {
         return escaped(text, false);
+    }
+
+    /** As {@link #text(byte[])}, but escapes the bytes that are not UTF-8. */
+    public static String bytes(byte[] bytes) {
+        CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        CharBuffer valid = CharBuffer.allocate(bytes.length);
+        StringBuilder all = new StringBuilder();
+        while (in.hasRemaining()) {
+            boolean isInvalid = decoder.decode(in, valid.clear(), true).isError();
+            all.append(valid.flip());
+            if (isInvalid) {
+                all.append("\\x").append(HexFormat.of().toHexDigits(in.get()));
+            }
+        }
+        return text(all.toString());
     }
 
     /** Returns the text with its line ends and tabs. */

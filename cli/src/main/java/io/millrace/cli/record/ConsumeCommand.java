@@ -8,6 +8,9 @@ import io.millrace.cli.command.Words;
 import io.millrace.cli.command.ZoneOption;
 import io.millrace.cli.output.RecordFormat;
 import io.millrace.cli.source.ConsumerSource;
+import io.millrace.cli.source.DecodedSource;
+import io.millrace.cli.source.Decoding;
+import io.millrace.cli.source.RecordSource;
 import io.millrace.cli.source.WatchedSource;
 import io.millrace.client.ClaimedPosition;
 import io.millrace.client.Consumer;
@@ -47,6 +50,7 @@ import picocli.CommandLine.Parameters;
             "  millrace consume flights --from time:2001-01-08T00:00Z --format json | jq .value.delay",
             "  millrace consume flights --partition 3 --from offset:1000 --max 1",
             "  millrace consume orders --group billing --follow",
+            "  millrace consume payments --decode --format json",
             "  millrace consume --queue task_queue"
         })
 public final class ConsumeCommand extends ClientCommand {
@@ -115,6 +119,12 @@ public final class ConsumeCommand extends ClientCommand {
             description = "Separator between key and value for --format key-value. Default: a tab.")
     private String keySeparator = "\t";
 
+    @Option(
+            names = "--decode",
+            description =
+                    "Print keys and values that have a schema as JSON. Those that cannot be decoded are printed unchanged, with a warning.")
+    private boolean decodes;
+
     @Option(names = "--follow", description = "Keep waiting for new records until Ctrl-C is pressed.")
     private boolean follow;
 
@@ -176,10 +186,13 @@ public final class ConsumeCommand extends ClientCommand {
             Map<TopicPartition, Long> positions = begin(client, consumer, chosen);
             Map<TopicPartition, Long> ends = follow ? Map.of() : ends(client, chosen);
             refuseOffsetBeyond(ends);
-            ConsumerSource source = new ConsumerSource(consumer, group != null);
+            ConsumerSource polled = new ConsumerSource(consumer, group != null);
+            RecordSource source = follow ? WatchedSource.of(polled, chosen, terminal) : polled;
             ConsumeRun run = new ConsumeRun(
                     terminal,
-                    follow ? WatchedSource.of(source, chosen, terminal) : source,
+                    decodes
+                            ? new DecodedSource(source, new Decoding(client, terminal, Decoding.Mode.FOR_SCRIPTS))
+                            : source,
                     terminal.outIsTerminal() ? RecordFormat.legible(recordFormat()) : recordFormat(),
                     new ConsumeRun.Limits(max == null ? Long.MAX_VALUE : max, follow, ends),
                     positions);

@@ -5,12 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.millrace.cli.command.ClientCommand;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Interruption;
+import io.millrace.cli.command.KeyFormatOption;
 import io.millrace.cli.command.Quantities;
 import io.millrace.cli.command.RangeOption;
 import io.millrace.cli.command.ZoneOption;
 import io.millrace.cli.output.RecordFormat;
-import io.millrace.cli.output.TailFormat;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.QueueInspector;
 import io.millrace.client.SearchBuilder;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,29 +29,41 @@ import picocli.CommandLine.Parameters;
         name = "search",
         header = "Find records by key, text, header or JSON field.",
         description =
-                "The broker scans the topic, and returns the records that match all conditions. If the search ends early, the command prints the --range option that resumes it. Exits with 4 if it reaches --max-bytes or --max-time.",
+                "The broker scans a topic or queue, and returns the records that match all conditions. The conditions also apply to the JSON of Avro and Protobuf records. If the search ends early, the command prints the --range option that resumes it. Exits with 4 if it reaches --max-bytes or --max-time.",
         footer = {
             "",
             "Examples:",
             "  millrace search orders --key customer-17",
+            "  millrace search accounts --key 4711 --key-format long --newest-first --max 1",
+            "  millrace search --queue emails --state dead --text ada@example.com",
             "  millrace search orders --text refund --ignore-case --since=-2h",
             "  millrace search orders --field items.0.sku=A-12 --header source=web --format json"
         })
 public final class SearchCommand extends ClientCommand {
-    enum Format {
-        TEXT,
-        JSON,
-        VALUE
-    }
 
-    @Parameters(paramLabel = "TOPIC", description = "Topic to search.")
+    @Parameters(paramLabel = "TOPIC", arity = "0..1", description = "Topic to search.")
     private String topic = "";
+
+    @Option(
+            names = "--queue",
+            paramLabel = "NAME",
+            description = "Search the messages that this queue still has, instead of TOPIC.")
+    private @Nullable String queue;
+
+    @Option(
+            names = "--state",
+            paramLabel = "STATE",
+            description = "With --queue, only messages that are ready, unacked, delayed or dead. Default: all.")
+    private QueueInspector.@Nullable View state;
 
     @Option(
             names = {"-k", "--key"},
             paramLabel = "KEY",
             description = "Exact key. Its partition is scanned first.")
     private @Nullable String key;
+
+    @Mixin
+    private KeyFormatOption keyFormat = new KeyFormatOption();
 
     @Option(
             names = "--key-partition-only",
@@ -97,6 +110,11 @@ public final class SearchCommand extends ClientCommand {
     private RangeOption range = new RangeOption();
 
     @Option(
+            names = "--newest-first",
+            description = "Start at the end of the topic, and print the newest matches first.")
+    private boolean isNewestFirst;
+
+    @Option(
             names = {"-n", "--max"},
             paramLabel = "N",
             description = "Maximum number of matches. Default: ${DEFAULT-VALUE}.")
@@ -118,18 +136,23 @@ public final class SearchCommand extends ClientCommand {
             description = "Stop after this time, at most 10m. Default: ${DEFAULT-VALUE}.")
     private Duration maxTime = Duration.ZERO;
 
-    @Option(
-            names = {"-f", "--format"},
-            paramLabel = "FORMAT",
-            defaultValue = "text",
-            description = "Output format: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
-    private Format format = Format.TEXT;
+    @Mixin
+    private DisplayOptions display = new DisplayOptions();
 
+    private byte @Nullable [] keyBytes;
     private Optional<Instant> start = Optional.empty();
     private Optional<Instant> end = Optional.empty();
 
     @Override
     protected void check() {
+        rejectIf(
+                topic.isEmpty() == (queue == null),
+                queue == null ? "Missing required parameter: 'TOPIC'" : "specify either TOPIC or --queue, not both");
+        rejectIf(state != null && queue == null, "--state requires --queue");
+        rejectIf(
+                queue != null && (isNewestFirst || isKeyPartitionOnly),
+                "--newest-first and --key-partition-only apply to a topic, not to --queue");
+        keyBytes = keyFormat.bytes(key);
         rejectIf(max < 1 || maxBytes < 1, "--max and --max-bytes must be 1 or more");
         rejectIf(
                 maxTime.toMillis() < 1 || maxTime.compareTo(Duration.ofMinutes(10)) > 0,
@@ -150,38 +173,45 @@ public final class SearchCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) throws Exception {
-        SearchBuilder search = client.search(topic)
+        int flags = Pattern.LITERAL | (ignoresCase ? Pattern.CASE_INSENSITIVE : 0);
+        RecordFormat format = display.format(terminal, text.isEmpty() ? null : Pattern.compile(text, flags));
+        SearchRun run = new SearchRun(terminal, format, display.decoding(client, terminal));
+        return Interruption.during(() -> run.run(search(client)), Thread.currentThread()::interrupt);
+    }
+
+    private SearchBuilder search(MillraceClient client) {
+        SearchBuilder search = target(client)
                 .text(text, ignoresCase)
                 .ranges(range.ranges())
                 .limit(max)
                 .maxBytes(maxBytes)
                 .maxTime(maxTime);
-        if (key != null) {
-            search.key(key.getBytes(UTF_8));
+        if (keyBytes != null) {
+            search.key(keyBytes);
+        }
+        if (isNewestFirst) {
+            search.newestFirst();
         }
         if (isKeyPartitionOnly) {
             search.keyPartitionOnly();
         }
-        for (String header : headers) {
-            String[] parts = header.split("=", 2);
-            search.header(parts[0], parts.length == 1 ? null : parts[1].getBytes(UTF_8));
+        for (String each : headers) {
+            Condition header = Condition.parse(each);
+            search.header(
+                    header.name(),
+                    header.value() == null ? null : header.value().getBytes(UTF_8));
         }
-        for (String field : fields) {
-            String[] parts = field.split("=", 2);
-            search.field(parts[0], parts.length == 1 ? null : parts[1]);
-        }
+        fields.stream().map(Condition::parse).forEach(field -> search.field(field.name(), field.value()));
         start.ifPresent(search::since);
         end.ifPresent(search::until);
-        return Interruption.during(
-                () -> new SearchRun(terminal, format()).run(search), Thread.currentThread()::interrupt);
+        return search;
     }
 
-    private RecordFormat format() {
-        if (format == Format.TEXT) {
-            int flags = Pattern.LITERAL | (ignoresCase ? Pattern.CASE_INSENSITIVE : 0);
-            return new TailFormat(terminal.outStyle(), text.isEmpty() ? null : Pattern.compile(text, flags));
+    private SearchBuilder target(MillraceClient client) {
+        if (queue == null) {
+            return client.search(topic);
         }
-        RecordFormat exact = format == Format.JSON ? RecordFormat.json() : RecordFormat.value();
-        return terminal.outIsTerminal() ? RecordFormat.legible(exact) : exact;
+        QueueInspector messages = client.queues().inspect(queue);
+        return state == null ? messages.search() : messages.search(state);
     }
 }

@@ -4,10 +4,11 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.RangeOption;
 import io.millrace.cli.command.Terminal;
 import io.millrace.cli.output.Figures;
+import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.Progress;
 import io.millrace.cli.output.RecordFormat;
+import io.millrace.cli.source.Decoding;
 import io.millrace.client.CancelledException;
-import io.millrace.client.ConsumerRecord;
 import io.millrace.client.MillraceException;
 import io.millrace.client.OffsetRange;
 import io.millrace.client.SearchBuilder;
@@ -16,7 +17,6 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
 import java.util.List;
 
 /** Prints the matches and the progress of one search, and how to resume it. For one thread. */
@@ -24,11 +24,12 @@ final class SearchRun {
     private final Terminal terminal;
     private final RecordFormat format;
     private final Progress progress;
-    private final List<ConsumerRecord> unprinted = new ArrayList<>();
+    private final Decoding unprinted;
     private List<OffsetRange> remaining = List.of();
     private long matches;
 
-    SearchRun(Terminal terminal, RecordFormat format) {
+    SearchRun(Terminal terminal, RecordFormat format, Decoding decoding) {
+        this.unprinted = decoding;
         this.terminal = terminal;
         this.format = format;
         this.progress = new Progress(terminal.err(), terminal.errIsTerminal(), terminal.nanos(), "records");
@@ -42,6 +43,11 @@ final class SearchRun {
                     .println("found " + Figures.count(matches, "record") + " among "
                             + Figures.count(end.scannedOffsets()) + " (" + Figures.bytes(end.scannedBytes()) + ") in "
                             + Figures.duration(progress.elapsed()));
+            if (end.unparsedRecords() > 0) {
+                terminal.err()
+                        .println("skipped " + Figures.count(end.unparsedRecords(), "record")
+                                + " that could not be parsed, for example: " + Legible.text(end.unparsedReason()));
+            }
             return switch (end.state()) {
                 case COMPLETE -> ExitCode.OK;
                 case MATCH_LIMIT -> stopped("reached --max", ExitCode.OK);
@@ -69,16 +75,16 @@ final class SearchRun {
     private void advanced(SearchProgress now) {
         try {
             OutputStream out = new BufferedOutputStream(terminal.rawOut());
-            for (ConsumerRecord record : unprinted) {
+            while (unprinted.hasNext()) {
                 progress.clear();
-                format.write(record, out);
+                format.write(unprinted.next(), out);
+                matches++;
             }
             out.flush();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        matches += unprinted.size();
-        unprinted.clear();
+
         remaining = now.remaining();
         progress.update(now.scannedOffsets(), (double) now.scannedOffsets() / Math.max(1, now.totalOffsets()));
     }

@@ -6,8 +6,8 @@ import io.millrace.cli.command.Interruption;
 import io.millrace.cli.command.ZoneOption;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Legible;
-import io.millrace.cli.output.TailFormat;
 import io.millrace.cli.source.ConsumerSource;
+import io.millrace.cli.source.DecodedSource;
 import io.millrace.cli.source.SiftedSource;
 import io.millrace.cli.source.WatchedSource;
 import io.millrace.client.Consumer;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
                 + " Ctrl-C is pressed.",
         footer = {
             "",
-            "The output is meant for reading. For scripts, use 'millrace consume --follow --format json'.",
+            "The text format is meant for reading. For scripts, use --format json.",
             "",
             "Examples:",
             "  millrace tail orders payments",
@@ -77,6 +77,9 @@ public final class TailCommand extends ClientCommand {
             description = "Stop after this number of records.")
     private @Nullable Long max;
 
+    @Mixin
+    private DisplayOptions display = new DisplayOptions();
+
     private StartAt start = StartAt.end();
     private @Nullable Pattern pattern;
 
@@ -112,9 +115,11 @@ public final class TailCommand extends ClientCommand {
             ConsumeRun run = new ConsumeRun(
                     terminal,
                     new SiftedSource(
-                            WatchedSource.of(new ConsumerSource(consumer, false), partitions, terminal),
+                            new DecodedSource(
+                                    WatchedSource.of(new ConsumerSource(consumer, false), partitions, terminal),
+                                    display.decoding(client, terminal)),
                             this::isWanted),
-                    new TailFormat(terminal.outStyle(), pattern),
+                    display.format(terminal, pattern),
                     new ConsumeRun.Limits(max == null ? Long.MAX_VALUE : max, true, Map.of()),
                     Map.of());
             if (terminal.errIsTerminal()) {
@@ -140,6 +145,10 @@ public final class TailCommand extends ClientCommand {
     }
 
     private static boolean isSame(Header header, String wanted) {
-        return wanted.equals(header.key()) || wanted.equals(header.key() + "=" + Legible.text(header.value()));
+        Condition condition = Condition.parse(wanted);
+        String value = Legible.text(header.value());
+        return wanted.equals(header.key())
+                || wanted.equals(header.key() + "=" + value)
+                || condition.equals(new Condition(header.key(), value));
     }
 }

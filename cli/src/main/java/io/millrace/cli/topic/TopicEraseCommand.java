@@ -1,6 +1,7 @@
 package io.millrace.cli.topic;
 
 import io.millrace.cli.command.ExitCode;
+import io.millrace.cli.command.KeyFormatOption;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Progress;
@@ -8,12 +9,13 @@ import io.millrace.cli.output.Table;
 import io.millrace.client.ErasureReceipt;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.TopicPartition;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -32,6 +34,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  millrace topic erase customers --key 4711",
+            "  millrace topic erase accounts --key 4711 --key-format long --yes",
             "  millrace topic erase customers --partition 3 --offset 1048576 --yes",
             "",
             "An offline broker erases the records when it comes back online. In that case, the"
@@ -49,8 +52,11 @@ final class TopicEraseCommand extends ListingCommand {
     @Option(
             names = {"-k", "--key"},
             paramLabel = "KEY",
-            description = "Erase all records with this key (UTF-8 text).")
+            description = "Erase all records whose key has exactly these bytes.")
     private @Nullable String key;
+
+    @Mixin
+    private KeyFormatOption keyFormat = new KeyFormatOption();
 
     @Option(
             names = {"-p", "--partition"},
@@ -69,11 +75,14 @@ final class TopicEraseCommand extends ListingCommand {
             description = "Confirm the erasure. Without this option, the command only describes what it would erase.")
     private boolean yes;
 
+    private byte @Nullable [] keyBytes;
+
     @Override
     protected void check() {
         rejectIf(
                 (key == null) == (offset == null) || (offset == null) != (partition == null),
                 "specify either --key, or --partition and --offset");
+        keyBytes = keyFormat.bytes(key);
         rejectIf(
                 !yes,
                 "erased records cannot be recovered; use --yes to erase "
@@ -91,15 +100,19 @@ final class TopicEraseCommand extends ListingCommand {
                 (done(now.partitionsDone(), now.partitions()) + done(now.replicasDone(), now.replicas())) / 2);
         Integer number = partition;
         Long place = offset;
-        String text = key;
+
         ErasureReceipt receipt = number != null && place != null
                 ? client.admin().eraseRecord(new TopicPartition(name, number), place, listener)
-                : client.admin().eraseKey(name, (text == null ? "" : text).getBytes(StandardCharsets.UTF_8), listener);
+                : client.admin().eraseKey(name, Objects.requireNonNull(keyBytes), listener);
         progress.clear();
         if (isForScripts()) {
             printValue(receipt);
         } else {
             print(receipt);
+        }
+        if (key != null && keyFormat.isText() && receipt.records() == 0) {
+            printError(
+                    "millrace: no record has this text as its key; for an integer key, or one with a schema, use --key-format");
         }
         ErasureReceipt.Backups backups = receipt.backups();
         return receipt.isComplete() && (backups == null || backups.keptBy().isEmpty())

@@ -65,6 +65,8 @@ final class ExhibitsTest {
         }
         assertThat(run(0, "queue dead rebookings --reason seats")).contains(": 0 dead");
         assertThat(run(0, "queue consumers rebookings").lines()).hasSize(1);
+        assertThat(run(0, "search --queue rebookings --max 500")).contains("found 140 records");
+        assertThat(run(0, "search --queue rebookings --state dead")).contains("found 20 records");
         assertThat(run(1, "queue return rebookings")).contains("0 dead messages returned, 100 skipped");
         assertThat(run(0, "queue dead rebookings --discard --dry-run")).contains("20 dead messages would be discarded");
         assertThat(run(0, "queue dead rebookings --redrive --range 0,1:0-,2:0-999"))

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Decodes what the broker stores in the headers of a record. Any client can write these, so all input is accepted. Pure. */
 public final class StoredMessages {
+    /** Decoded properties count this many times against memory limits, since they can take forty times their size on the heap. */
+    public static final int PROPERTY_WEIGHT = 8;
+
     /** The largest frame, and what dead-lettering adds to it. */
     private static final int MAX_PROPERTIES_BYTES = 256 << 10;
 

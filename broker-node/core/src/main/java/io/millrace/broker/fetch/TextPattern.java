@@ -3,10 +3,20 @@ package io.millrace.broker.fetch;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Ascii;
+import com.google.common.primitives.Bytes;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Finds a literal text in bytes, in linear time for any input (Knuth, Morris and Pratt). Immutable. */
+/**
+ * Finds a literal text in bytes, also if it is written with JSON escapes. It takes linear time for any input (Knuth,
+ * Morris and Pratt). Immutable.
+ */
 public final class TextPattern {
+    private static final String ESCAPE_LETTERS = "\"\\/bfnrt";
+    private static final String ESCAPED = "\"\\/\b\f\n\r\t";
+    private static final int UNICODE_ESCAPE_BYTES = 6;
+
     private final byte[] pattern;
     private final boolean ignoresCase;
 
@@ -35,9 +45,46 @@ public final class TextPattern {
     }
 
     public boolean occursIn(byte @Nullable [] bytes) {
-        if (bytes == null) {
-            return false;
+        return bytes != null
+                && (occursLiterally(bytes)
+                        || (Bytes.contains(bytes, (byte) '\\') && occursLiterally(unescaped(bytes))));
+    }
+
+    private static byte[] unescaped(byte[] bytes) {
+        ByteBuffer plain = ByteBuffer.allocate(bytes.length);
+        int at = 0;
+        while (at < bytes.length) {
+            int letter = bytes[at] == '\\' && at + 1 < bytes.length ? ESCAPE_LETTERS.indexOf(bytes[at + 1]) : -1;
+            if (letter >= 0) {
+                plain.put((byte) ESCAPED.charAt(letter));
+                at += 2;
+            } else if (codeUnit(bytes, at) >= 0) {
+                // Consecutive escapes are converted together, because two of them can form one character.
+                StringBuilder units = new StringBuilder();
+                for (; codeUnit(bytes, at) >= 0; at += UNICODE_ESCAPE_BYTES) {
+                    units.append((char) codeUnit(bytes, at));
+                }
+                plain.put(units.toString().getBytes(UTF_8));
+            } else {
+                plain.put(bytes[at++]);
+            }
         }
+        return Arrays.copyOf(plain.array(), plain.position());
+    }
+
+    /** Returns the value of the Unicode escape at a position, or a negative number if there is none. */
+    private static int codeUnit(byte[] bytes, int at) {
+        if (bytes.length - at < UNICODE_ESCAPE_BYTES || bytes[at] != '\\' || bytes[at + 1] != 'u') {
+            return -1;
+        }
+        int unit = 0;
+        for (int i = at + 2; i < at + UNICODE_ESCAPE_BYTES; i++) {
+            unit = (unit << 4) | Character.digit(bytes[i], 16);
+        }
+        return unit;
+    }
+
+    private boolean occursLiterally(byte[] bytes) {
         int matched = 0;
         for (byte next : bytes) {
             matched = advance(matched, ignoresCase && next >= 'A' && next <= 'Z' ? next + ('a' - 'A') : next);

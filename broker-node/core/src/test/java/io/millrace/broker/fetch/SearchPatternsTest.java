@@ -44,15 +44,60 @@ final class SearchPatternsTest {
             a.b   |                  | {"a":1,"b":2}                     | false
             5     |                  | [1,2                              | false
             a     |                  | a                                 | false
+            a.b   | x                | {"a.b":"x"}                       | true
+            a.b.c | 2                | {"a":{"b":{"c":[1]},"b.c":2}}     | true
+            a.b   | 2                | {"a.b":1,"ab":2,"a":{"b":2}}      | true
+            a.b   |                  | {"a.bc":1,"a":{},"b":1}           | false
+            /a/b  |                  | {"a.b":1,"a/b":1}                 | false
+            /a.b  |                  | {"a":{"b":1}}                     | false
             """)
     void comparesOneField(String path, @Nullable String expected, String json, boolean isFound) {
-        assertThat(new FieldPattern(path, expected).matches(json.getBytes(UTF_8)))
+        assertThat(new FieldPattern(path, expected).test(json.getBytes(UTF_8)) == FieldPattern.Result.MATCH)
                 .isEqualTo(isFound);
     }
 
     @Test
     void deepNestingIsNoMatch() {
-        assertThat(new FieldPattern("1", null).matches("[".repeat(100_000).getBytes(UTF_8)))
-                .isFalse();
+        assertThat(new FieldPattern("1", null).test("[".repeat(100_000).getBytes(UTF_8)))
+                .isEqualTo(FieldPattern.Result.NOT_JSON);
+    }
+
+    @Test
+    void everyTruncationBeforeTheFieldIsNotJson() {
+        String json = "{\"a\":[1,{\"c\":\"x\"}],\"b\":{}}";
+        for (int length = 0; length < json.length(); length++) {
+            assertThat(new FieldPattern("a.1.d", null)
+                            .test(json.substring(0, length).getBytes(UTF_8)))
+                    .isEqualTo(FieldPattern.Result.NOT_JSON);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            Müller | "M\\u00FCller"    | true
+            😀     | "\\ud83d\\ude00"  | true
+            a/"b"  | "a\\/\\"b\\""     | true
+            C:\\n  | "C:\\\\n"         | true
+            u00fc  | "\\u00fc"         | true
+            ü      | "\\\\u00fc"       | false
+            ü      | \\ux0fc \\u00f\\  | false
+            """)
+    void findsTextWithJsonEscapes(String pattern, String json, boolean isFound) {
+        assertThat(new TextPattern(pattern, false).occursIn(json.getBytes(UTF_8)))
+                .isEqualTo(isFound);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ada              | "ada"            | true
+            ada              | "adam"           | false
+            17               | 17               | true
+            17 18            | 17               | false
+            9007199254740993 | 9007199254740992 | false
+            {"b": 2, "a": 1} | {"a":1,"b":2}    | true
+            """)
+    void comparesDecodedKeys(String key, String json, boolean isEqual) {
+        assertThat(new KeyPattern(key.getBytes(UTF_8)).matchesJson(json.getBytes(UTF_8)))
+                .isEqualTo(isEqual);
     }
 }

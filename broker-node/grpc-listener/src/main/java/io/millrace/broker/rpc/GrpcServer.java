@@ -203,6 +203,7 @@ public final class GrpcServer {
                         core, forwarding, context.calls(), transport.arrays(), errors, deadlines, gate))
                 .addService(new FetchService(
                         core,
+                        admin.schemas(),
                         forwarding,
                         context.reads(),
                         context.timers(),
@@ -221,7 +222,15 @@ public final class GrpcServer {
                 .addService(new TransactionService(core, forwarding, transactions, errors, deadlines))
                 .addService(new NamespaceService(core.namespaces(), groupCount, errors))
                 .addService(new QueueService(
-                        core, forwarding, admin.messaging(), random, context.time(), errors, deadlines, gate))
+                        core,
+                        admin.schemas(),
+                        forwarding,
+                        admin.messaging(),
+                        random,
+                        context.time(),
+                        errors,
+                        deadlines,
+                        gate))
                 .addService(new ExchangeService(core.management(), admin.messaging(), errors))
                 .addService(new PolicyService(core, admin.messaging(), errors))
                 .addService(new SchemaService(admin.schemas(), errors, context.nanos()))

@@ -58,6 +58,15 @@ public final class MessageScan {
                             : rows.get(rows.size() - 1).offset() + 1);
         }
 
+        /** Returns the messages of the range that both steps cover. The state in the other step takes precedence. */
+        private Step merge(Step other) {
+            NavigableMap<Long, QueueRecord> all = new TreeMap<>();
+            messages.forEach(one -> all.put(one.offset(), one));
+            other.messages.forEach(one -> all.put(one.offset(), one));
+            long end = Math.min(next, other.next);
+            return new Step(List.copyOf(all.headMap(end).values()), end).first(STEP_MESSAGES);
+        }
+
         /** Leaves the messages after the first ones to the next step. */
         public Step first(int count) {
             return count < messages.size()
@@ -133,19 +142,30 @@ public final class MessageScan {
 
     private Step find(long from) {
         return switch (view) {
-            case VIEW_DEAD -> Step.of(place.shard().queues().dead(place.id(), source.queue(), from, STEP_MESSAGES));
-            case VIEW_UNACKED ->
-                Step.of(unacked.tailMap(from).values().stream()
-                        .limit(STEP_MESSAGES)
-                        .map(this::leased)
-                        .toList());
-            case VIEW_READY, VIEW_DELAYED -> {
-                try (Loaded<Step> loaded = load(memory -> waiting(from, memory))) {
-                    yield loaded.value();
-                }
-            }
+            case VIEW_DEAD -> deadRows(from);
+            case VIEW_UNACKED -> leases(from);
+            case VIEW_READY, VIEW_DELAYED -> loadWaiting(from);
+            // The dead rows are read last, so a message that is rejected meanwhile is not missed.
+            case VIEW_ALL -> loadWaiting(from).merge(leases(from)).merge(deadRows(from));
             default -> pendingRows(from);
         };
+    }
+
+    private Step deadRows(long from) {
+        return Step.of(place.shard().queues().dead(place.id(), source.queue(), from, STEP_MESSAGES));
+    }
+
+    private Step leases(long from) {
+        return Step.of(unacked.tailMap(from).values().stream()
+                .limit(STEP_MESSAGES)
+                .map(this::leased)
+                .toList());
+    }
+
+    private Step loadWaiting(long from) {
+        try (Loaded<Step> loaded = load(memory -> waiting(from, memory))) {
+            return loaded.value();
+        }
     }
 
     private Step pendingRows(long from) {
@@ -207,7 +227,8 @@ public final class MessageScan {
         long now = nowMicros();
         Step step = Step.of(found.headMap(end).values().stream()
                 .filter(one -> !unacked.containsKey(one.offset()))
-                .filter(one -> (one.dueMicros() > now) == (view == MessageView.VIEW_DELAYED))
+                .filter(one ->
+                        view == MessageView.VIEW_ALL || (one.dueMicros() > now) == (view == MessageView.VIEW_DELAYED))
                 .limit(STEP_MESSAGES)
                 .toList());
         return new Step(step.messages(), Math.min(step.next(), end));

@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
+import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.ClientFetches;
 import io.millrace.broker.fetch.Fetches;
@@ -23,8 +24,12 @@ import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.common.Faults;
+import io.millrace.schemas.decode.RecordDecoder;
+import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.ClaimResponse;
+import io.millrace.v1.DecodeRequest;
+import io.millrace.v1.DecodeResponse;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchServiceGrpc;
@@ -49,6 +54,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private static final int MAX_FILTERS = 1_000;
 
     private final Core core;
+    private final SchemaRegistry schemas;
     private final @Nullable Forwarding forwarding;
     private final Executor readers;
     private final ScheduledExecutorService timers;
@@ -61,6 +67,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     /** @param claims claims partitions for the call that runs on its thread */
     public FetchService(
             Core core,
+            SchemaRegistry schemas,
             @Nullable Forwarding forwarding,
             Executor readers,
             ScheduledExecutorService timers,
@@ -70,6 +77,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             Gate gate,
             Function<ClaimRequest, ClaimResponse> claims) {
         this.core = core;
+        this.schemas = schemas;
         this.forwarding = forwarding;
         this.readers = readers;
         this.timers = timers;
@@ -136,10 +144,22 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             Callers.current().requireTopic(Operation.READ, request.getTopic());
             Topic topic = core.partitions().topic(Callers.current(), request.getTopic());
             SubscribeStart offsets = new SubscribeStart(queries -> listOffsets(queries, forwarding), start.claims());
-            stream(new RecordSearch(request, SearchPlan.of(topic, request, offsets), deadlines), forwarding, responses);
+            SearchPlan plan = SearchPlan.of(topic, request, offsets);
+            RecordDecoder decoder = new RecordDecoder(schemas, Callers.current(), false);
+            ConnectionBuffers.Hold memory = RequestMemory.ofCurrentCall().keep(0);
+            Context.current().addListener(ended -> memory.close(), Runnable::run);
+            stream(new RecordSearch(request, plan, decoder, memory, deadlines), forwarding, responses);
         } catch (RuntimeException e) {
             responses.onError(errors.exception(e));
         }
+    }
+
+    @Override
+    public void decode(DecodeRequest request, StreamObserver<DecodeResponse> responses) {
+        Unary.answer(
+                responses,
+                errors,
+                () -> DecodedWire.response(request, new RecordDecoder(schemas, Callers.current(), true)));
     }
 
     private <R extends MessageLite> void stream(

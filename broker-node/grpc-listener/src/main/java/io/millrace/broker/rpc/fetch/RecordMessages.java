@@ -12,6 +12,7 @@ import io.millrace.record.Batches;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.record.RecordHeader;
+import io.millrace.schemas.decode.DecodingPausedException;
 import io.millrace.v1.CommitPart;
 import io.millrace.v1.SubscribeResponse;
 import io.millrace.v1.SubscribedRecord;
@@ -19,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * record or opens a large decoder. Used by one thread at a time.
  */
 final class RecordMessages {
-    private static final int MESSAGE_BYTES = 128 << 10;
+    static final int MESSAGE_BYTES = 128 << 10;
 
     /** A smaller message needs no grant. The rest of a small response is space for the fields around its last record. */
     private static final int FREE_MESSAGE_BYTES = Admission.SMALL_BYTES - (1 << 10);
@@ -45,6 +47,7 @@ final class RecordMessages {
     private @Nullable Fault failure;
     private long decoderBytes;
     private long missingBytes;
+    private @Nullable CompletableFuture<?> pause;
 
     /** Whether the reader stands at a record that no message has yet. */
     private boolean isAtRecord;
@@ -52,7 +55,10 @@ final class RecordMessages {
     /** Consecutive batches of one partition. */
     private record Run(SubscribedPartition partition, ByteBuffer bytes, PeekingIterator<Batches.Batch> batches) {}
 
-    /** Chooses the records, and what is sent of them beside key and headers. */
+    /**
+     * Chooses the records, and what is sent of them beside key and headers. A record is offered again after a {@link
+     * DecodingPausedException}, and so is a match for which memory was missing.
+     */
     interface Selection {
         boolean matches(BatchReader record);
 
@@ -122,6 +128,14 @@ final class RecordMessages {
         return missingBytes;
     }
 
+    /** Returns the end of the pause in which {@link #next} has stopped, or null if there is none, and allows it to continue. */
+    @Nullable
+    CompletableFuture<?> takePause() {
+        CompletableFuture<?> taken = pause;
+        pause = null;
+        return taken;
+    }
+
     /**
      * Returns the next message; null: all added batches were sent. Throws the fault of a batch that cannot be decoded,
      * after all records before it were sent.
@@ -131,7 +145,7 @@ final class RecordMessages {
     @Nullable
     SubscribeResponse next(LongPredicate mayHold) {
         missingBytes = 0;
-        if (isFull()) {
+        if (isFull() || pause != null) {
             return null;
         }
         SubscribeResponse.Builder message = SubscribeResponse.newBuilder();
@@ -141,17 +155,20 @@ final class RecordMessages {
             try {
                 if (isAtRecord || advance(run, mayHold)) {
                     isAtRecord = true;
-                    if (!fits(run.partition(), bytes, mayHold)) {
+                    bytes += addRecord(run.partition(), message, bytes, mayHold);
+                    if (missingBytes > 0) {
                         break;
                     }
                     isAtRecord = false;
-                    bytes += addRecord(run.partition(), message);
                     continue;
                 }
                 if (missingBytes > 0) {
                     break;
                 }
                 runs.remove();
+            } catch (DecodingPausedException e) {
+                pause = e.end();
+                break;
             } catch (InvalidBatchException e) {
                 String resource = Topic.resource(topic, run.partition().number());
                 failure = Fault.of(e.code(), resource, "Failed to decode the stored record batch: " + e.getMessage());
@@ -174,10 +191,9 @@ final class RecordMessages {
         return message.getPositionsCount() == 0 ? null : message.build();
     }
 
-    /** Whether there is memory to add the current record to a message of this size. */
-    private boolean fits(SubscribedPartition partition, long messageBytes, LongPredicate mayHold) {
-        long bytes = messageBytes + reader.recordBytes();
-        if (bytes <= FREE_MESSAGE_BYTES || !partition.wants(reader.offset())) {
+    /** Whether there is memory for a message of this size. */
+    private boolean fits(long bytes, LongPredicate mayHold) {
+        if (bytes <= FREE_MESSAGE_BYTES) {
             return true;
         }
         // The message exists on the heap, and then in the network's buffers.
@@ -209,7 +225,7 @@ final class RecordMessages {
                 run.partition().readUpTo(open.lastOffset() + 1, open.partitionLeaderEpoch());
                 closeBatch();
             }
-            if (!run.batches().hasNext()) {
+            if (!run.batches().hasNext() || run.partition().isDone()) {
                 return false;
             }
             int position = Objects.requireNonNull(run.batches().peek()).position();
@@ -223,18 +239,25 @@ final class RecordMessages {
         }
     }
 
-    /** Adds the record to the message if it passes the filters, and returns its size in bytes. */
-    private long addRecord(SubscribedPartition partition, SubscribeResponse.Builder message) {
+    /** Adds the record to the message if it passes the filters and there is memory, and returns its size in bytes. */
+    private long addRecord(
+            SubscribedPartition partition,
+            SubscribeResponse.Builder message,
+            long messageBytes,
+            LongPredicate mayHold) {
         BatchHeader open = batch;
-        if (open == null || !partition.wants(reader.offset())) {
+        if (open == null || !partition.wants(reader.offset()) || !fits(messageBytes + reader.recordBytes(), mayHold)) {
             return 0;
         }
         long bytes = 0;
         if (!open.isControl() && selection.matches(reader)) {
             SubscribedRecord record = record(partition.number(), reader.headers());
+            bytes = record.getSerializedSize();
+            if ((record.hasDecodedKey() || record.hasDecodedValue()) && !fits(messageBytes + bytes, mayHold)) {
+                return 0;
+            }
             message.addRecords(record);
             left--;
-            bytes = record.getSerializedSize();
         }
         partition.readUpTo(reader.offset() + 1, open.partitionLeaderEpoch());
         return bytes;

@@ -1,8 +1,10 @@
 package io.millrace.broker.rpc.fetch;
 
+import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.common.Faults;
 import io.millrace.management.wire.SearchLimits;
+import io.millrace.schemas.decode.RecordDecoder;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
@@ -11,7 +13,8 @@ import io.millrace.v1.PartitionRange;
 import io.millrace.v1.SearchEnd;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.SearchResponse;
-import io.millrace.v1.SubscribeResponse;
+import io.millrace.v1.SubscribedRecord;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -24,25 +27,34 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
     private static final long MAX_MILLIS = 600_000;
     private static final long PROGRESS_MILLIS = 200;
 
-    /** Larger than the reads of a subscription, since few of the records wait for the client. */
-    private static final int READ_BYTES = 1 << 20;
-
     private final SearchPlan plan;
-    private final RecordMessages messages;
+    private final SearchRequest request;
+    private final RecordDecoder decoder;
+    private final SearchScan scan;
     private final Deadlines deadlines;
     private final long maxBytes;
     private final long endNanos;
     private final long startPosition;
     private final long totalOffsets;
 
+    private List<SubscribedPartition> partitions = List.of();
     private FetchSubscription reading;
     private FetchRequest asked = FetchRequest.getDefaultInstance();
     private long scannedBytes;
     private long progressDueNanos;
     private boolean isDone;
 
-    /** Faults: INVALID_REQUEST. */
-    RecordSearch(SearchRequest request, SearchPlan plan, Deadlines deadlines) {
+    /**
+     * Faults: INVALID_REQUEST.
+     *
+     * @param memory counts the matches that wait for newer ones
+     */
+    RecordSearch(
+            SearchRequest request,
+            SearchPlan plan,
+            RecordDecoder decoder,
+            ConnectionBuffers.Hold memory,
+            Deadlines deadlines) {
         if (request.getLimit() < 0
                 || request.getMaxBytes() < 0
                 || request.getMaxMillis() < 0
@@ -51,15 +63,24 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
                     plan.topic().resource(),
                     "Search limits must not be negative, and the time limit must not exceed 10 minutes.");
         }
+        if (request.getNewestFirst() && request.getFollow()) {
+            throw Faults.invalid(
+                    plan.topic().resource(), "A search cannot both follow new records and return the newest first.");
+        }
+        SearchSelection selection = new SearchSelection(request, decoder);
         SearchLimits limits = SearchLimits.of(request);
         this.plan = plan;
         this.deadlines = deadlines;
-        this.messages = new RecordMessages(request.getTopic(), new SearchFilter(request), limits.matches());
+        this.request = request;
+        this.decoder = decoder;
+        this.scan = request.getNewestFirst()
+                ? new BackwardScan(plan, selection, limits.matches(), memory)
+                : new ForwardScan(plan, selection, limits.matches());
         this.maxBytes = limits.bytes();
         this.progressDueNanos = deadlines.nanos().getAsLong();
         this.endNanos = progressDueNanos + TimeUnit.MILLISECONDS.toNanos(limits.millis());
-        this.startPosition = plan.position();
-        this.totalOffsets = plan.remaining().stream()
+        this.startPosition = scan.position();
+        this.totalOffsets = scan.remaining().stream()
                 .filter(PartitionRange::hasTo)
                 .mapToLong(range -> range.getTo() - range.getFrom())
                 .sum();
@@ -67,12 +88,12 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
     }
 
     private FetchSubscription nextReading() {
-        return new FetchSubscription(plan.topic(), "", plan.nextPartitions(), messages, deadlines);
+        return new FetchSubscription(plan.topic(), "", partitions, scan.messages(), deadlines);
     }
 
     @Override
     public RecordMessages messages() {
-        return messages;
+        return scan.messages();
     }
 
     @Override
@@ -85,12 +106,11 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
         if (isDone) {
             return null;
         }
-        for (SubscribeResponse found = messages.next(mayHold); found != null; found = messages.next(mayHold)) {
-            if (found.getRecordsCount() > 0) {
-                return progress().addAllRecords(found.getRecordsList()).build();
-            }
+        List<SubscribedRecord> matches = scan.nextMatches(mayHold);
+        if (!matches.isEmpty()) {
+            return progress().addAllRecords(matches).build();
         }
-        if (messages.missingBytes() > 0) {
+        if (messages().missingBytes() > 0) {
             return null;
         }
         long now = deadlines.nanos().getAsLong();
@@ -100,13 +120,13 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
     }
 
     private SearchEnd end(long now) {
-        if (plan.partitions().stream().allMatch(SubscribedPartition::isDone)) {
+        if (scan.remaining().isEmpty()) {
             return SearchEnd.SEARCH_COMPLETE;
         }
-        if (messages.isFull()) {
+        if (scan.isFull()) {
             return SearchEnd.SEARCH_MATCH_LIMIT;
         }
-        if (scannedBytes >= maxBytes && plan.position() > startPosition) {
+        if (scannedBytes >= maxBytes && scan.position() > startPosition) {
             return SearchEnd.SEARCH_BYTE_LIMIT;
         }
         return now - endNanos >= 0 ? SearchEnd.SEARCH_TIME_LIMIT : SearchEnd.SEARCH_RUNNING;
@@ -115,10 +135,13 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
     private SearchResponse.Builder progress() {
         progressDueNanos = deadlines.nanos().getAsLong() + TimeUnit.MILLISECONDS.toNanos(PROGRESS_MILLIS);
         SearchResponse.Builder response = SearchResponse.newBuilder()
-                .setScannedOffsets(plan.position() - startPosition)
+                .setScannedOffsets(scan.position() - startPosition)
                 .setScannedBytes(scannedBytes)
                 .setTotalOffsets(totalOffsets)
-                .addAllRemaining(plan.remaining());
+                .setUnparsed(scan.unparsed())
+                .setNewestFirst(request.getNewestFirst())
+                .setDecode(request.getDecode())
+                .addAllRemaining(scan.remaining());
         Integer keyPartition = plan.keyPartition();
         return keyPartition == null ? response : response.setKeyPartition(keyPartition);
     }
@@ -131,21 +154,25 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
     @Override
     public FetchRequest next(int usualBytes, int maxWaitMillis) {
         if (reading.isDone()) {
+            partitions = scan.nextPartitions();
             reading = nextReading();
         }
-        asked = reading.next((int) Math.max(1, Math.min(READ_BYTES, maxBytes - scannedBytes)), maxWaitMillis);
+        asked = reading.next((int) Math.max(1, Math.min(scan.readBytes(), maxBytes - scannedBytes)), maxWaitMillis);
         return asked;
     }
 
     @Override
     public boolean take(FetchResponse answer) {
+        if (request.getFollow()) {
+            decoder.refresh();
+        }
         FetchResponse.Builder rest = FetchResponse.newBuilder();
         for (FetchResult result : answer.getResultsList()) {
             scannedBytes += result.getBatches().size();
             FetchPart part = asked.getParts(result.getPart());
             long logStart = result.getError().getLogStart();
             if (logStart > part.getOffset()) { // retention has overtaken the search
-                plan.partitions().stream()
+                partitions.stream()
                         .filter(one -> one.number() == part.getPartition())
                         .forEach(one -> one.readUpTo(logStart, -1));
             } else {

@@ -1,39 +1,47 @@
 package io.millrace.broker.rpc.fetch;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.millrace.broker.fetch.FieldPattern;
+import io.millrace.broker.fetch.KeyPattern;
 import io.millrace.broker.fetch.TextPattern;
-import io.millrace.broker.metadata.image.Topic;
 import io.millrace.common.Faults;
-import io.millrace.management.wire.StoredMessages;
-import io.millrace.record.BatchReader;
-import io.millrace.v1.AmqpMessage;
+import io.millrace.record.RecordContent;
+import io.millrace.record.RecordHeader;
+import io.millrace.schemas.decode.Decoded;
+import io.millrace.schemas.decode.RecordDecoder;
 import io.millrace.v1.SearchRequest;
-import io.millrace.v1.SubscribedRecord;
-import java.util.Arrays;
+import io.millrace.v1.UnparsedRecords;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The conditions of a search, the cheapest first. Immutable. */
-final class SearchFilter implements RecordMessages.Selection {
+/**
+ * The conditions of a search in a topic or queue, the cheapest first. It counts the records that fail only the
+ * conditions for which they could not be parsed. Used by one thread at a time.
+ */
+public final class SearchFilter {
     private static final int MAX_FILTERS = 16;
     private static final int MAX_TEXT_BYTES = 1_024;
 
     private final SearchRequest request;
-    private final byte @Nullable [] key;
+    private final RecordDecoder decoder;
+    private final @Nullable KeyPattern key;
     private final @Nullable TextPattern text;
     private final List<SubscriptionFilter> headers;
     private final List<FieldPattern> fields;
+    private long unparsedCount;
+    private String unparsedReason = "";
+
+    /** Why a condition could not be applied to the current record, or null if all could. */
+    private @Nullable String parseProblem;
 
     /** Faults: INVALID_REQUEST. */
-    SearchFilter(SearchRequest request) {
+    public SearchFilter(SearchRequest request, String resource, RecordDecoder decoder) {
         String problem = problem(request);
         if (problem != null) {
-            throw Faults.invalid(Topic.resource(request.getTopic()), problem);
+            throw Faults.invalid(resource, problem);
         }
         this.request = request;
-        this.key = request.hasKey() ? request.getKey().toByteArray() : null;
+        this.decoder = decoder;
+        this.key = request.hasKey() ? new KeyPattern(request.getKey().toByteArray()) : null;
         this.text = request.getText().isEmpty() ? null : new TextPattern(request.getText(), request.getIgnoreCase());
         this.headers = SubscriptionFilter.of(request.getHeadersList());
         this.fields = request.getFieldsList().stream()
@@ -62,39 +70,85 @@ final class SearchFilter implements RecordMessages.Selection {
         return request.getMaxValueBytes() < 0 ? "max_value_bytes must not be negative." : null;
     }
 
-    @Override
-    public boolean matches(BatchReader record) {
-        return (!request.hasFromMillis() || record.timestamp() >= request.getFromMillis())
+    public boolean matches(RecordContent record) {
+        parseProblem = null;
+        boolean mayMatch = (!request.hasFromMillis() || record.timestamp() >= request.getFromMillis())
                 && (!request.hasToMillis() || record.timestamp() < request.getToMillis())
-                && (key == null || Arrays.equals(key, record.key()))
+                && (key == null || mayEqual(record.key(), key))
                 && SubscriptionFilter.allPass(headers, record)
-                && (text == null || contains(record, text))
-                && (fields.isEmpty() || hasFields(record.value()));
-    }
-
-    private static boolean contains(BatchReader record, TextPattern text) {
-        return text.occursIn(record.key())
-                || text.occursIn(record.value())
-                || (record.headerCount() > 0
-                        && record.headers().stream().anyMatch(header -> text.occursIn(header.value())));
-    }
-
-    private boolean hasFields(byte @Nullable [] value) {
-        return fields.stream().allMatch(field -> field.matches(value));
-    }
-
-    @Override
-    public void addContent(BatchReader record, SubscribedRecord.Builder wire) {
-        byte[] value = record.value();
-        if (value != null && request.hasMaxValueBytes() && value.length > request.getMaxValueBytes()) {
-            wire.setValue(ByteString.copyFrom(value, 0, request.getMaxValueBytes()))
-                    .setValueBytes(value.length);
-        } else if (value != null) {
-            wire.setValue(UnsafeByteOperations.unsafeWrap(value));
+                && (text == null || mayContain(record, text))
+                && (fields.isEmpty() || mayHaveFields(record.value()));
+        if (mayMatch && parseProblem != null) {
+            unparsedCount++;
+            unparsedReason = parseProblem;
+            return false;
         }
-        AmqpMessage amqp = StoredMessages.amqp(record.headers(), "");
-        if (amqp != null) {
-            wire.setAmqp(amqp);
+        return mayMatch;
+    }
+
+    public UnparsedRecords unparsed() {
+        return UnparsedRecords.newBuilder()
+                .setCount(unparsedCount)
+                .setReason(unparsedReason)
+                .build();
+    }
+
+    private boolean mayEqual(byte @Nullable [] bytes, KeyPattern key) {
+        if (key.matchesBytes(bytes)) {
+            return true;
         }
+        Decoded decoded = key.isText() ? decoder.key(bytes) : null;
+        byte[] json = json(decoded);
+        return json == null ? noteProblem(decoded) : key.matchesJson(json);
+    }
+
+    private boolean mayContain(RecordContent record, TextPattern text) {
+        byte[] keyBytes = record.key();
+        byte[] valueBytes = record.value();
+        if (text.occursIn(keyBytes) || text.occursIn(valueBytes)) {
+            return true;
+        }
+        for (RecordHeader header : record.headers()) {
+            if (text.occursIn(header.value())) {
+                return true;
+            }
+        }
+        Decoded decodedKey = decoder.key(keyBytes);
+        Decoded decodedValue = decoder.value(valueBytes);
+        return text.occursIn(json(decodedKey))
+                || text.occursIn(json(decodedValue))
+                || noteProblem(decodedValue)
+                || noteProblem(decodedKey);
+    }
+
+    private boolean mayHaveFields(byte @Nullable [] value) {
+        if (value == null) {
+            return false;
+        }
+        Decoded decoded = decoder.value(value);
+        byte[] json = json(decoded);
+        for (FieldPattern field : fields) {
+            FieldPattern.Result result = field.test(json == null ? value : json);
+            if (result == FieldPattern.Result.MISMATCH) {
+                return false;
+            }
+            if (result == FieldPattern.Result.NOT_JSON && !noteProblem(decoded)) {
+                parseProblem = "The value is not a JSON object or array.";
+            }
+        }
+        return true;
+    }
+
+    private static byte @Nullable [] json(@Nullable Decoded decoded) {
+        return decoded == null ? null : decoded.json();
+    }
+
+    /** Returns whether decoding has failed, and keeps the reason if so. */
+    private boolean noteProblem(@Nullable Decoded decoded) {
+        if (decoded == null || decoded.json() != null) {
+            return false;
+        }
+        parseProblem = decoded.problem();
+        return true;
     }
 }

@@ -11,7 +11,6 @@ import io.millrace.v1.StartPoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +23,6 @@ record SearchPlan(
         Topic topic,
         List<SubscribedPartition> partitions,
         @Nullable Integer keyPartition) {
-    private static final int PARTITIONS_AT_ONCE = 256;
 
     /** Blocks while it queries the leaders. */
     static SearchPlan of(Topic topic, SearchRequest request, SubscribeStart offsets) {
@@ -74,37 +72,5 @@ record SearchPlan(
         return request.getFollow() && request.getRangesCount() == 0 && !request.hasFromMillis()
                 ? SubscribeStart.END
                 : StartPoint.newBuilder().setStart(true).build();
-    }
-
-    /** Returns the partitions to read together, until they are done. */
-    List<SubscribedPartition> nextPartitions() {
-        List<SubscribedPartition> open =
-                partitions.stream().filter(one -> !one.isDone()).toList();
-        if (open.stream().anyMatch(one -> one.end() == Long.MAX_VALUE)) {
-            return open;
-        }
-        return open.stream()
-                .filter(one -> Objects.equals(keyPartition, one.number()))
-                .findAny()
-                .map(List::of)
-                .orElse(open.subList(0, Math.min(open.size(), PARTITIONS_AT_ONCE)));
-    }
-
-    List<PartitionRange> remaining() {
-        return partitions.stream()
-                .filter(one -> !one.isDone())
-                .map(SearchPlan::remaining)
-                .toList();
-    }
-
-    private static PartitionRange remaining(SubscribedPartition partition) {
-        PartitionRange.Builder range =
-                PartitionRange.newBuilder().setPartition(partition.number()).setFrom(partition.next());
-        return (partition.end() == Long.MAX_VALUE ? range : range.setTo(partition.end())).build();
-    }
-
-    /** Returns a number that grows by one with each offset that is scanned. */
-    long position() {
-        return partitions.stream().mapToLong(SubscribedPartition::next).sum();
     }
 }

@@ -47,6 +47,7 @@ final class SubscribeStream<R extends MessageLite> {
     private final RequestMemory memory = RequestMemory.ofCurrentCall();
     private final CallReset call = CallReset.ofCurrentCall();
     private final ScheduledExecutorService timers;
+    private final Executor executor;
     private final Errors errors;
     private final Gate gate;
     private final ServerCallStreamObserver<R> responses;
@@ -111,6 +112,7 @@ final class SubscribeStream<R extends MessageLite> {
         this.subscription = subscription;
         this.reads = reads;
         this.timers = timers;
+        this.executor = executor;
         this.errors = errors;
         this.gate = gate;
         this.responses = responses;
@@ -177,6 +179,11 @@ final class SubscribeStream<R extends MessageLite> {
         if (message != null) {
             responses.onNext(message);
             return true;
+        }
+        CompletableFuture<?> pause = subscription.messages().takePause();
+        if (pause != null && !subscription.isDone()) {
+            var unused = pause.whenCompleteAsync((result, failure) -> turns.wake(), executor);
+            return false;
         }
         long missingBytes = subscription.messages().missingBytes();
         if (held != null) {

@@ -3,7 +3,7 @@ package io.millrace.broker.rpc.fetch;
 import com.google.common.collect.ImmutableSet;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.millrace.record.BatchReader;
+import io.millrace.record.RecordContent;
 import io.millrace.record.RecordHeader;
 import io.millrace.v1.HeaderFilter;
 import java.util.List;
@@ -25,7 +25,7 @@ record SubscriptionFilter(String key, Set<ByteString> values) {
                 .toList();
     }
 
-    static boolean allPass(List<SubscriptionFilter> filters, BatchReader record) {
+    static boolean allPass(List<SubscriptionFilter> filters, RecordContent record) {
         if (filters.isEmpty()) {
             return true;
         }

@@ -42,6 +42,8 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
+import io.millrace.schemas.decode.RecordDecoder;
+import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.v1.AlterQueueRequest;
 import io.millrace.v1.AlterQueueResponse;
 import io.millrace.v1.BrowseQueueRequest;
@@ -91,6 +93,7 @@ import org.jspecify.annotations.Nullable;
 /** The gRPC service for work queues. It only translates between messages and the core. */
 public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
     private final QueueCore queues;
+    private final SchemaRegistry schemas;
     private final Partitions partitions;
     private final @Nullable Forwarding forwarding;
 
@@ -103,6 +106,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     public QueueService(
             Core core,
+            SchemaRegistry schemas,
             @Nullable Forwarding forwarding,
             Messaging messaging,
             RandomGenerator random,
@@ -111,6 +115,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
             Deadlines deadlines,
             Gate gate) {
         this.queues = core.queues();
+        this.schemas = schemas;
         this.partitions = core.partitions();
         this.forwarding = forwarding;
         this.resolver = new DeadMessageResolver(queues, messaging::restore);
@@ -268,7 +273,11 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
 
     @Override
     public void browseQueue(BrowseQueueRequest request, StreamObserver<BrowseQueueResponse> responses) {
-        Unary.answer(responses, errors, () -> new MessagePages(queues, routed(), deadlines).browse(request));
+        Unary.answer(
+                responses,
+                errors,
+                () -> new MessagePages(queues, routed(), new RecordDecoder(schemas, Callers.current(), true), deadlines)
+                        .browse(request));
     }
 
     @Override

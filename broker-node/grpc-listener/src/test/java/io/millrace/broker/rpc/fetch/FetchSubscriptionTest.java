@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.Namespace;
@@ -17,6 +18,7 @@ import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
 import io.millrace.record.RecordHeader;
+import io.millrace.schemas.decode.RecordDecoder;
 import io.millrace.v1.CommitPart;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
@@ -34,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -303,6 +306,13 @@ final class FetchSubscriptionTest {
         return new RecordSearch(
                 SearchRequest.getDefaultInstance(),
                 new SearchPlan(TOPIC, List.of(new SubscribedPartition(0, 0, 0, 100)), null),
+                new RecordDecoder(
+                        () -> {
+                            throw new AssertionError("No record has a schema");
+                        },
+                        CompletableFuture::new,
+                        false),
+                new ConnectionBuffers(0, 0, Duration.ZERO, nanos::get).account().hold(null),
                 new Deadlines(Duration.ofSeconds(30), nanos::get));
     }
 

@@ -1,0 +1,184 @@
+package io.millrace.broker.rpc.fetch;
+
+import io.millrace.broker.buffer.ConnectionBuffers;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.record.BatchReader;
+import io.millrace.v1.PartitionRange;
+import io.millrace.v1.SubscribeResponse;
+import io.millrace.v1.SubscribedRecord;
+import io.millrace.v1.UnparsedRecords;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Returns the newest matches first. It always continues with the partition whose next match can have the latest
+ * timestamp, and either returns that match or reads another window. The order across partitions is exact if the
+ * timestamps of each partition increase.
+ */
+final class BackwardScan implements SearchScan, RecordMessages.Selection {
+    /** The partitions share this memory for their matches. The one that was read last may exceed it by one match. */
+    private static final int HELD_BYTES = 1 << 20;
+
+    private static final int MIN_READ_BYTES = 16 << 10;
+
+    /** A read has no end offset, so its size is estimated from the number of offsets. */
+    private static final int USUAL_RECORD_BYTES = 256;
+
+    private final SearchSelection selection;
+    private final RecordMessages messages;
+    private final ConnectionBuffers.Hold memory;
+    private final List<BackwardPartition> partitions;
+
+    /** The unfinished partitions, except that of the open window. */
+    private final PriorityQueue<BackwardPartition> waiting =
+            new PriorityQueue<>(Comparator.comparingLong(BackwardPartition::nextMillis)
+                    .reversed()
+                    .thenComparingInt(BackwardPartition::number));
+
+    /** The selection's count of unparsed records at each match of the message that is being built, by offset. */
+    private final Map<Long, Long> unparsedAtMatch = new HashMap<>();
+
+    private @Nullable BackwardPartition lastRead;
+    private @Nullable SubscribedPartition window;
+    private long unparsedAtLastMatch;
+    private long unparsedCount;
+    private long matchesLeft;
+
+    BackwardScan(SearchPlan plan, SearchSelection selection, long limit, ConnectionBuffers.Hold memory) {
+        this.selection = selection;
+        this.memory = memory;
+        this.matchesLeft = limit;
+        this.partitions = plan.partitions().stream()
+                .map(range -> new BackwardPartition(
+                        range, HELD_BYTES / plan.partitions().size()))
+                .toList();
+        this.messages = new RecordMessages(plan.topic().name(), this, Long.MAX_VALUE);
+        waiting.addAll(partitions);
+    }
+
+    @Override
+    public RecordMessages messages() {
+        return messages;
+    }
+
+    @Override
+    public List<SubscribedPartition> nextPartitions() {
+        if (lastRead != null) {
+            lastRead.trim(0);
+        }
+        lastRead = waiting.remove();
+        window = lastRead.openWindow();
+        return List.of(window);
+    }
+
+    @Override
+    public int readBytes() {
+        long offsets = window == null ? 0 : window.end() - window.next();
+        return Math.max(MIN_READ_BYTES, USUAL_RECORD_BYTES * (int) Math.min(offsets, READ_BYTES / USUAL_RECORD_BYTES));
+    }
+
+    @Override
+    public boolean matches(BatchReader record) {
+        Objects.requireNonNull(lastRead).scanned(record.timestamp(), record.recordBytes());
+        return selection.matches(record);
+    }
+
+    @Override
+    public void addContent(BatchReader record, SubscribedRecord.Builder wire) {
+        selection.addContent(record, wire);
+        unparsedAtMatch.put(record.offset(), selection.unparsed().getCount());
+    }
+
+    @Override
+    public List<SubscribedRecord> nextMatches(LongPredicate mayHold) {
+        if (window != null) {
+            scan(Objects.requireNonNull(lastRead), window, mayHold);
+        }
+        List<SubscribedRecord> found = window == null ? takeNewest() : List.of();
+        memory.progress();
+        if (!memory.tryResize(
+                partitions.stream().mapToLong(BackwardPartition::heldBytes).sum())) {
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED, "", "The broker has no memory for the matches of this search. Try again.");
+        }
+        return found;
+    }
+
+    private void scan(BackwardPartition partition, SubscribedPartition offsets, LongPredicate mayHold) {
+        for (SubscribeResponse found = messages.next(mayHold); found != null; found = messages.next(mayHold)) {
+            for (SubscribedRecord record : found.getRecordsList()) {
+                long total = Objects.requireNonNull(unparsedAtMatch.remove(record.getOffset()));
+                partition.add(new BackwardPartition.Match(record, unparsedSinceLastMatch(total)));
+            }
+        }
+        if (offsets.isDone()) {
+            window = null;
+            partition.closeWindow();
+            unparsedCount += unparsedSinceLastMatch(selection.unparsed().getCount());
+            enqueue(partition);
+        }
+    }
+
+    private long unparsedSinceLastMatch(long total) {
+        long count = total - unparsedAtLastMatch;
+        unparsedAtLastMatch = total;
+        return count;
+    }
+
+    private List<SubscribedRecord> takeNewest() {
+        List<SubscribedRecord> found = new ArrayList<>();
+        long bytes = 0;
+        while (!isFull()
+                && bytes < RecordMessages.MESSAGE_BYTES
+                && !waiting.isEmpty()
+                && waiting.element().hasMatch()) {
+            BackwardPartition partition = waiting.remove();
+            BackwardPartition.Match match = partition.takeMatch();
+            found.add(match.record());
+            bytes += match.bytes();
+            unparsedCount += match.unparsedBefore();
+            matchesLeft--;
+            enqueue(partition);
+        }
+        return found;
+    }
+
+    private void enqueue(BackwardPartition partition) {
+        if (partition.remainingOffsets() > 0) {
+            waiting.add(partition);
+        }
+    }
+
+    @Override
+    public boolean isFull() {
+        return matchesLeft == 0;
+    }
+
+    @Override
+    public List<PartitionRange> remaining() {
+        return partitions.stream()
+                .filter(one -> one.remainingOffsets() > 0)
+                .map(BackwardPartition::remaining)
+                .toList();
+    }
+
+    @Override
+    public long position() {
+        return -partitions.stream()
+                .mapToLong(BackwardPartition::remainingOffsets)
+                .sum();
+    }
+
+    @Override
+    public UnparsedRecords unparsed() {
+        return selection.unparsed().toBuilder().setCount(unparsedCount).build();
+    }
+}

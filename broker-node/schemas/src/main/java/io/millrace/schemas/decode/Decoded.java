@@ -1,0 +1,11 @@
+package io.millrace.schemas.decode;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of decoding a key or value.
+ *
+ * @param json the JSON in UTF-8, or null if the data could not be decoded
+ * @param problem the reason why it could not be decoded, or an empty string
+ */
+public record Decoded(int schemaId, byte @Nullable [] json, String problem) {}

@@ -1,0 +1,43 @@
+package io.millrace.cli.source;
+
+import io.millrace.client.ConsumerRecord;
+import io.millrace.client.TopicPartition;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Decodes the records of a source. They can grow a lot, so it may return one poll of the source in several parts. */
+public record DecodedSource(RecordSource source, Decoding decoding) implements RecordSource {
+    private static final int POLL_BYTES = 4 << 20;
+
+    @Override
+    public List<ConsumerRecord> poll(Duration timeout) {
+        if (!decoding.hasNext()) {
+            source.poll(timeout).forEach(decoding::add);
+        }
+        List<ConsumerRecord> records = new ArrayList<>();
+        long bytes = 0;
+        while (decoding.hasNext() && bytes < POLL_BYTES) {
+            ConsumerRecord record = decoding.next();
+            records.add(record);
+            bytes += length(record.key()) + length(record.value());
+        }
+        return records;
+    }
+
+    private static long length(byte @Nullable [] bytes) {
+        return bytes == null ? 0 : bytes.length;
+    }
+
+    @Override
+    public long position(TopicPartition partition) {
+        return decoding.nextOffset(partition).orElseGet(() -> source.position(partition));
+    }
+
+    @Override
+    public void commit(Map<TopicPartition, Long> positions) {
+        source.commit(positions);
+    }
+}

@@ -1,0 +1,142 @@
+package io.millrace.cli.source;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import io.millrace.cli.command.Terminal;
+import io.millrace.cli.output.Legible;
+import io.millrace.client.ConsumerRecord;
+import io.millrace.client.DecodedRecord;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
+import io.millrace.client.TopicPartition;
+import io.millrace.error.ErrorCode;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces the keys and values that have a schema by their JSON, or by their content if that is a string. Used by one
+ * thread.
+ */
+public final class Decoding {
+    private static final JsonFactory JSON = new JsonFactory();
+    private static final int MAX_WARNINGS = 10;
+
+    /** What is printed for data with a schema ID. */
+    public enum Mode {
+        /** All data stays as it is stored. */
+        OFF,
+        /** Data that cannot be decoded stays as it is stored, and the reason goes to standard error. */
+        FOR_SCRIPTS,
+        /** Data that cannot be decoded is followed by the reason. The output continues if no broker can decode. */
+        FOR_READING
+    }
+
+    private final MillraceClient client;
+    private final Terminal terminal;
+    private final ArrayDeque<ConsumerRecord> pending = new ArrayDeque<>();
+    private Iterator<DecodedRecord> decoded = Collections.emptyIterator();
+    private Mode mode;
+    private long failures;
+
+    public Decoding(MillraceClient client, Terminal terminal, Mode mode) {
+        this.client = client;
+        this.terminal = terminal;
+        this.mode = mode;
+    }
+
+    public void add(ConsumerRecord record) {
+        pending.add(record);
+    }
+
+    public boolean hasNext() {
+        return !pending.isEmpty();
+    }
+
+    /** Returns the offset of the first record of a partition that was added and not yet returned. */
+    OptionalLong nextOffset(TopicPartition partition) {
+        return pending.stream()
+                .filter(one -> one.topicPartition().equals(partition))
+                .mapToLong(ConsumerRecord::offset)
+                .findFirst();
+    }
+
+    /** Returns the oldest record that was added. */
+    public ConsumerRecord next() {
+        DecodedRecord result = mode == Mode.OFF ? null : decodeNext();
+        ConsumerRecord record = pending.remove();
+        if (result == null) {
+            return record;
+        }
+        return new ConsumerRecord(
+                record.topic(),
+                record.partition(),
+                record.offset(),
+                record.timestampMillis(),
+                printed(record, "key", record.key(), result.key()),
+                printed(record, "value", record.value(), result.value()),
+                record.headers(),
+                record.leaderEpoch());
+    }
+
+    private DecodedRecord decodeNext() {
+        if (!decoded.hasNext()) {
+            decoded = client.decode(List.copyOf(pending));
+        }
+        try {
+            return decoded.next();
+        } catch (MillraceException e) {
+            boolean isOldBroker = e.code() == ErrorCode.UNSUPPORTED_VERSION;
+            if (mode != Mode.FOR_READING || !(isOldBroker || e.isRetryable())) {
+                throw e;
+            }
+            terminal.err().println("millrace: printing records without decoding them: " + e.getMessage());
+            if (isOldBroker) {
+                mode = Mode.OFF;
+            }
+            decoded = pending.stream()
+                    .map(record -> new DecodedRecord(record, null, null))
+                    .toList()
+                    .iterator();
+            return decoded.next();
+        }
+    }
+
+    private byte @Nullable [] printed(
+            ConsumerRecord record, String part, byte @Nullable [] stored, DecodedRecord.@Nullable Data data) {
+        if (stored == null || data == null) {
+            return stored;
+        }
+        String json = data.json();
+        if (json != null) {
+            return (json.startsWith("\"") ? unquoted(json) : json).getBytes(UTF_8);
+        }
+        if (mode == Mode.FOR_READING) {
+            return (Legible.bytes(stored) + " (" + data.problem() + ")").getBytes(UTF_8);
+        }
+        failures++;
+        if (failures <= MAX_WARNINGS) {
+            terminal.err()
+                    .println("millrace: the " + part + " at offset " + record.offset() + " of "
+                            + record.topicPartition() + " is not decoded: " + Legible.text(data.problem()));
+        } else if (failures == MAX_WARNINGS + 1) {
+            terminal.err()
+                    .println("millrace: further keys and values that are not decoded are printed without a warning");
+        }
+        return stored;
+    }
+
+    private static String unquoted(String json) {
+        try (JsonParser parser = JSON.createParser(json)) {
+            return parser.nextTextValue();
+        } catch (IOException e) {
+            throw new IllegalStateException("the broker has returned invalid JSON", e);
+        }
+    }
+}
