@@ -126,12 +126,12 @@ public final class BatchGet implements QueueWorker.Client {
     public void disconnected() {}
 
     @Override
-    public void delivered(List<Arrived> messages) {
+    public void delivered(List<DeliveredMessage> messages) {
         if (isOver) {
             worker.release(messages);
             return;
         }
-        for (Arrived one : messages) {
+        for (DeliveredMessage one : messages) {
             // Any byte credit admits one more message, which may not fit into the response.
             if (!taken.isEmpty() && takenBytes + one.held().bytes() > MessageRequest.MAX_BYTES) {
                 takenBytes = MessageRequest.MAX_BYTES + 1;
@@ -149,7 +149,7 @@ public final class BatchGet implements QueueWorker.Client {
         }
     }
 
-    private Got truncate(Arrived one) {
+    private Got truncate(DeliveredMessage one) {
         Message whole = one.message();
         byte[] body = whole.body().length <= request.maxBodyBytes()
                 ? whole.body()

@@ -45,10 +45,10 @@ public interface ChannelHost extends WorkerHost {
     }
 
     /** Sends {@code basic.deliver}. */
-    void deliver(String consumerTag, long deliveryTag, Arrived message, WriteListener listener);
+    void deliver(String consumerTag, long deliveryTag, DeliveredMessage message, WriteListener listener);
 
     /** Sends {@code basic.get-ok}. */
-    void answerGet(long deliveryTag, Arrived message, long ready, WriteListener listener);
+    void answerGet(long deliveryTag, DeliveredMessage message, long ready, WriteListener listener);
 
     /** Notifies the client that the broker has cancelled a consumer. */
     void cancelled(String consumerTag);

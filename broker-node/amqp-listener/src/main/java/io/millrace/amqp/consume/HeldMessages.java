@@ -85,7 +85,7 @@ public final class HeldMessages {
     }
 
     /** Handles the end of a message's write. That settles a message that the client does not ack. */
-    void written(Arrived message, boolean isAcked, boolean isWritten) {
+    void written(DeliveredMessage message, boolean isAcked, boolean isWritten) {
         message.memory().close();
         if (isAcked) {
             return;

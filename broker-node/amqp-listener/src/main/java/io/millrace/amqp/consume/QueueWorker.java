@@ -55,7 +55,7 @@ public final class QueueWorker implements ChannelCredit.Source {
         void disconnected();
 
         /** Takes messages, each of which has to be settled or released. */
-        void delivered(List<Arrived> messages);
+        void delivered(List<DeliveredMessage> messages);
 
         /**
          * A pull or a drain has ended, after its last delivery.
@@ -192,19 +192,19 @@ public final class QueueWorker implements ChannelCredit.Source {
     }
 
     /** Returns messages that are not sent to the client. This never counts as a failed delivery. */
-    void release(List<Arrived> unsent) {
+    void release(List<DeliveredMessage> unsent) {
         unsent.forEach(one -> one.memory().close());
-        settle(Kind.RELEASE, unsent.stream().map(Arrived::held).toList(), Credit.NONE, count -> {});
+        settle(Kind.RELEASE, unsent.stream().map(DeliveredMessage::held).toList(), Credit.NONE, count -> {});
     }
 
-    private List<Arrived> arrived(List<Delivery> deliveries) {
+    private List<DeliveredMessage> arrived(List<Delivery> deliveries) {
         long now = host.nanos();
         return deliveries.stream().map(delivery -> arrived(delivery, now)).toList();
     }
 
-    private Arrived arrived(Delivery delivery, long nowNanos) {
+    private DeliveredMessage arrived(Delivery delivery, long nowNanos) {
         Message message = Message.of(delivery.record(), queue.name());
-        return new Arrived(
+        return new DeliveredMessage(
                 new LeasedMessage(
                         this,
                         delivery.partition(),
@@ -261,7 +261,7 @@ public final class QueueWorker implements ChannelCredit.Source {
 
         @Override
         public void delivered(List<Delivery> deliveries) {
-            List<Arrived> all = arrived(deliveries);
+            List<DeliveredMessage> all = arrived(deliveries);
             all.forEach(one -> leases.add(one.held()));
             scheduleStep();
             client.delivered(all);

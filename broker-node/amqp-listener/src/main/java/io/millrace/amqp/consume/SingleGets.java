@@ -69,7 +69,7 @@ final class SingleGets {
         private @Nullable Get current;
 
         /** The message for the current get. It waits for the number of the remaining ones, which follows it. */
-        private @Nullable Arrived found;
+        private @Nullable DeliveredMessage found;
 
         private boolean isConnected;
         private boolean isPulling;
@@ -111,7 +111,7 @@ final class SingleGets {
         }
 
         @Override
-        public void delivered(List<Arrived> arrived) {
+        public void delivered(List<DeliveredMessage> arrived) {
             if (current == null) {
                 worker.release(arrived);
             } else {
@@ -147,7 +147,7 @@ final class SingleGets {
 
         private void answer(long ready) {
             Get get = current;
-            Arrived message = found;
+            DeliveredMessage message = found;
             if (get == null) {
                 return;
             }

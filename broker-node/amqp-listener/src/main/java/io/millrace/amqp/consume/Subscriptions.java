@@ -153,7 +153,7 @@ final class Subscriptions {
         }
 
         @Override
-        public void delivered(List<Arrived> arrived) {
+        public void delivered(List<DeliveredMessage> arrived) {
             if (isOver) {
                 worker.release(arrived);
             } else {
@@ -161,7 +161,7 @@ final class Subscriptions {
             }
         }
 
-        private void send(Arrived message) {
+        private void send(DeliveredMessage message) {
             account.delivered(message.held().bytes());
             host.deliver(spec.tag(), messages.add(message.held(), spec.isAcked()), message, isWritten -> {
                 messages.written(message, spec.isAcked(), isWritten);

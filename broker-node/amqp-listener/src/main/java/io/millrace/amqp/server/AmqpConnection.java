@@ -63,7 +63,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     private final AmqpLogins logins;
     private final Handshake handshake = new Handshake();
     private final KeepAlive keepAlive;
-    private final Quotas.Shares quotas;
+    private final StateLimits.Shares stateLimits;
     private final Turns turns;
     private final TimeSlice slice = new TimeSlice();
     private final Inbox inbox;
@@ -92,7 +92,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
             Services services,
             Channel socket,
             ConnectedClient client,
-            Quotas.Shares quotas,
+            StateLimits.Shares stateLimits,
             Turns turns,
             LongAdder lateAcks) {
         this.services = services;
@@ -102,10 +102,10 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         this.lateAcks = lateAcks;
         this.logins = new AmqpLogins(services.logins());
         this.keepAlive = new KeepAlive(this, services.nanos());
-        this.quotas = quotas;
+        this.stateLimits = stateLimits;
         this.turns = turns;
         this.inbox = new Inbox(this, this::resume);
-        this.outbox = new Outbox(socket, quotas.replies(), this::resume);
+        this.outbox = new Outbox(socket, stateLimits.replies(), this::resume);
     }
 
     EventLoop loop() {
@@ -148,8 +148,8 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
         return lateAcks;
     }
 
-    Quotas.Shares quotas() {
-        return quotas;
+    StateLimits.Shares stateLimits() {
+        return stateLimits;
     }
 
     Inbox inbox() {
@@ -273,7 +273,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     /** Pauses the consumers while the unacked messages exceed the connection's quota. */
     void checkUnacked() {
         PausableWindow consumers = windows().consumers();
-        if (!consumers.isPaused() && !quotas.unacked().hasRoom()) {
+        if (!consumers.isPaused() && !stateLimits.unacked().hasRoom()) {
             consumers.pause();
             resumeConsumersLater();
         }
@@ -283,7 +283,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     private void resumeConsumersLater() {
         var unused = loop().schedule(
                         () -> {
-                            if (quotas.unacked().hasRoom()) {
+                            if (stateLimits.unacked().hasRoom()) {
                                 windows().consumers().resume();
                                 channels().forEach(ClientChannel::resumeConsumers);
                             } else if (socket.isActive()) {
@@ -398,8 +398,8 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
                 && frame instanceof AmqpFrame.OfMethod called
                 && called.method() instanceof ClientMethod.ChannelOpen
                 && frame.channel() <= handshake.channels()) {
-            quotas.checkSession();
-            quotas.changeSessions(1);
+            stateLimits.checkSession();
+            stateLimits.changeSessions(1);
             channels.put(frame.channel(), new ClientChannel(this, frame.channel()));
             send(frame.channel(), ServerMethod.channelOpenOk());
         } else if (frame instanceof AmqpFrame.OfMethod called
@@ -576,7 +576,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
     void forget(int channel) {
         if (channels.remove(channel) != null) {
-            quotas.changeSessions(-1);
+            stateLimits.changeSessions(-1);
         }
     }
 

@@ -45,10 +45,10 @@ public final class AmqpServer {
     private final LongAdder lateAcks = new LongAdder();
     private final Map<EventLoop, Turns> turns = new ConcurrentHashMap<>();
     private final Set<AmqpConnection> unfinished = ConcurrentHashMap.newKeySet();
-    private final Quotas quotas;
+    private final StateLimits stateLimits;
 
     public AmqpServer(EventLoopGroup loops, Services services, ConnectionLimit limit, ClientSockets sockets) {
-        this.quotas = Quotas.of(services.admission());
+        this.stateLimits = StateLimits.of(services.admission());
         ServerBootstrap options = new ServerBootstrap()
                 .group(loops)
                 .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNREAD)
@@ -58,7 +58,7 @@ public final class AmqpServer {
             services.tls().accept(channel);
             Turns ofLoop = turns.computeIfAbsent(channel.eventLoop(), Turns::new);
             AmqpConnection connection =
-                    new AmqpConnection(services, channel, socket.client(), quotas.newShares(), ofLoop, lateAcks);
+                    new AmqpConnection(services, channel, socket.client(), stateLimits.newShares(), ofLoop, lateAcks);
             channel.pipeline().addLast(connection);
             socket.attach(new ListedSession(connection));
             unfinished.add(connection);
@@ -99,7 +99,7 @@ public final class AmqpServer {
 
     /** Returns the estimated memory of what clients hold apart from admitted messages. */
     public long stateBytes() {
-        return quotas.usedBytes();
+        return stateLimits.usedBytes();
     }
 
     /** Returns the number of acks that had no effect, since the leases of their messages had ended. */

@@ -1,7 +1,7 @@
 package io.millrace.amqp.server;
 
-import io.millrace.amqp.consume.Arrived;
 import io.millrace.amqp.consume.ChannelHost;
+import io.millrace.amqp.consume.DeliveredMessage;
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Message;
 import io.millrace.amqp.queue.QueueLeader;
@@ -14,7 +14,7 @@ import io.millrace.broker.queue.worker.WorkerOptions;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 
-/** Connects the deliveries of a channel to its socket, its quotas and the broker's queues. Used on the event loop. */
+/** Connects the deliveries of a channel to its socket, its limits and the broker's queues. Used on the event loop. */
 record ConnectionHost(AmqpConnection connection, int channel) implements ChannelHost {
     @Override
     public ScheduledExecutorService loop() {
@@ -67,21 +67,21 @@ record ConnectionHost(AmqpConnection connection, int channel) implements Channel
 
     @Override
     public void checkSession() {
-        connection.quotas().checkSession();
+        connection.stateLimits().checkSession();
     }
 
     @Override
     public void changeSessions(int more) {
-        connection.quotas().changeSessions(more);
+        connection.stateLimits().changeSessions(more);
     }
 
     @Override
     public void changeUnacked(int more) {
-        connection.quotas().unacked().change((long) more * Quotas.UNACKED_BYTES);
+        connection.stateLimits().unacked().change((long) more * StateLimits.UNACKED_BYTES);
     }
 
     @Override
-    public void deliver(String consumerTag, long deliveryTag, Arrived arrived, WriteListener listener) {
+    public void deliver(String consumerTag, long deliveryTag, DeliveredMessage arrived, WriteListener listener) {
         Message message = arrived.message();
         ServerMethod deliver = ServerMethod.deliver(
                 consumerTag, deliveryTag, arrived.isRedelivered(), message.exchange(), message.routingKey());
@@ -90,7 +90,7 @@ record ConnectionHost(AmqpConnection connection, int channel) implements Channel
     }
 
     @Override
-    public void answerGet(long deliveryTag, Arrived arrived, long ready, WriteListener listener) {
+    public void answerGet(long deliveryTag, DeliveredMessage arrived, long ready, WriteListener listener) {
         Message message = arrived.message();
         ServerMethod getOk = ServerMethod.getOk(
                 deliveryTag, arrived.isRedelivered(), message.exchange(), message.routingKey(), ready);

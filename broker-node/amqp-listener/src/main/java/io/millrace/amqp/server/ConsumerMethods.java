@@ -108,7 +108,7 @@ final class ConsumerMethods {
 
     private void get(AmqpFrame.OfMethod called, ClientMethod.Get get) {
         AmqpQueue queue = queue(get.queue());
-        if (!get.noAck() && !connection.quotas().unacked().hasRoom()) {
+        if (!get.noAck() && !connection.stateLimits().unacked().hasRoom()) {
             throw AmqpException.preconditionFailed(
                     "not enough memory for more unacked messages on this connection; acknowledge messages first");
         }

@@ -187,7 +187,7 @@ final class Publishes {
     private void publish(Route route) {
         List<Routed> transaction = uncommitted;
         if (transaction != null) {
-            if (!connection.quotas().transactions().tryAdd(route.bytes())) {
+            if (!connection.stateLimits().transactions().tryAdd(route.bytes())) {
                 throw AmqpException.preconditionFailed(
                         "the messages of all open transactions exceed a quarter of limits.bytes-in-flight; commit more often");
             }
@@ -320,7 +320,7 @@ final class Publishes {
             all.add(one);
             long bytes = message.route().bytes();
             send(message, fault -> {
-                connection.quotas().transactions().change(-bytes);
+                connection.stateLimits().transactions().change(-bytes);
                 if (fault == null) {
                     one.complete(null);
                 } else {
@@ -335,7 +335,7 @@ final class Publishes {
     void rollback() {
         takeUncommitted()
                 .forEach(message -> connection
-                        .quotas()
+                        .stateLimits()
                         .transactions()
                         .change(-message.route().bytes()));
     }

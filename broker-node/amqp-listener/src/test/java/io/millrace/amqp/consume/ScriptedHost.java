@@ -236,13 +236,13 @@ final class ScriptedHost implements ChannelHost, QueueLeader {
     }
 
     @Override
-    public void deliver(String consumerTag, long deliveryTag, Arrived message, WriteListener listener) {
+    public void deliver(String consumerTag, long deliveryTag, DeliveredMessage message, WriteListener listener) {
         events.add("deliver " + message.held().offset());
         loop().execute(() -> listener.done(true));
     }
 
     @Override
-    public void answerGet(long deliveryTag, Arrived message, long ready, WriteListener listener) {
+    public void answerGet(long deliveryTag, DeliveredMessage message, long ready, WriteListener listener) {
         events.add("got " + message.held().offset() + ", " + ready + " ready");
         loop().execute(() -> listener.done(true));
     }

@@ -1,8 +1,8 @@
 package io.millrace.amqp.model;
 
-import io.millrace.amqp.consume.Arrived;
 import io.millrace.amqp.consume.ChannelDeliveries;
 import io.millrace.amqp.consume.ConsumerSpec;
+import io.millrace.amqp.consume.DeliveredMessage;
 import io.millrace.amqp.model.DeliveryChecker.Held;
 import io.millrace.amqp.state.Outstanding;
 import io.millrace.amqp.wire.AmqpException;
@@ -167,7 +167,7 @@ final class ModelChannel extends SimulatedConnection implements ModelClient {
     }
 
     @Override
-    public void deliver(String consumerTag, long deliveryTag, Arrived message, WriteListener listener) {
+    public void deliver(String consumerTag, long deliveryTag, DeliveredMessage message, WriteListener listener) {
         Receiver consumer = Objects.requireNonNull(consumers.get(consumerTag), "a delivery after cancel-ok");
         receive(consumer, deliveryTag, message, listener);
         simulation.check(
@@ -178,7 +178,7 @@ final class ModelChannel extends SimulatedConnection implements ModelClient {
     }
 
     @Override
-    public void answerGet(long deliveryTag, Arrived message, long ready, WriteListener listener) {
+    public void answerGet(long deliveryTag, DeliveredMessage message, long ready, WriteListener listener) {
         getOk = new GetOk(message.held().offset(), ready);
         receive(Objects.requireNonNull(get, "a get-ok without a get"), deliveryTag, message, listener);
     }
@@ -191,7 +191,7 @@ final class ModelChannel extends SimulatedConnection implements ModelClient {
                 .sum();
     }
 
-    private void receive(Receiver receiver, long tag, Arrived message, WriteListener listener) {
+    private void receive(Receiver receiver, long tag, DeliveredMessage message, WriteListener listener) {
         Held held = receiver.queue()
                 .checker()
                 .delivered(receiver, message.held().offset(), message.held().attempt());

@@ -31,7 +31,7 @@ final class Account {
     private final Share[] shares;
 
     @GuardedBy("this")
-    private final Stalls stalls;
+    private final StallDetector stalls;
 
     /** Waits that have ended, and whose requests were not notified yet. */
     @GuardedBy("this")
@@ -66,7 +66,7 @@ final class Account {
     Account(long limitBytes, Duration stallTime, HugeGrants huge) {
         this.huge = huge;
         this.limitBytes = limitBytes;
-        this.stalls = new Stalls(stallTime);
+        this.stalls = new StallDetector(stallTime);
         this.small = new Share(limitBytes / 8);
         this.medium = new Share(limitBytes / 4);
         this.large = new Share(limitBytes / 4);

@@ -13,8 +13,8 @@ import io.millrace.internal.v1.MemberProtocol;
 import io.millrace.kafka.group.state.ConsumerMember;
 import io.millrace.kafka.group.state.ConsumerProtocol;
 import io.millrace.kafka.group.state.ConsumerSnapshot;
-import io.millrace.kafka.group.state.Holding;
 import io.millrace.kafka.group.state.NamedPartition;
+import io.millrace.kafka.group.state.OwnedPartitions;
 import io.millrace.kafka.group.state.Snapshot;
 import io.millrace.kafka.group.state.StoredGroup;
 import io.millrace.kafka.group.state.Target;
@@ -57,7 +57,7 @@ final class MembersCodec {
                 .setProtocolType(snapshot.isShare() ? ShareGroups.PROTOCOL : ConsumerProtocol.TYPE);
         out.getConsumerBuilder().setGroupEpoch(snapshot.groupEpoch()).setTargetEpoch(snapshot.targetEpoch());
         for (ConsumerMember one : snapshot.members()) {
-            Holding holding = one.holding();
+            OwnedPartitions holding = one.holding();
             out.addMembers(client(one.client())
                     .addAllTopics(topics(holding.assigned().keySet(), holding.assigned()))
                     .setConsumer(ConsumerMemberState.newBuilder()
@@ -138,7 +138,7 @@ final class MembersCodec {
                 new Target.Share(
                         ImmutableSet.copyOf(in.getMatchedList()),
                         partitions(in.getTargetList()).keySet()),
-                new Holding(
+                new OwnedPartitions(
                         in.getEpoch(),
                         in.getPreviousEpoch(),
                         partitions(member.getTopicsList()),

@@ -9,8 +9,8 @@ import io.millrace.kafka.group.state.ConsumerGroup;
 import io.millrace.kafka.group.state.ConsumerHeartbeat;
 import io.millrace.kafka.group.state.ConsumerMember;
 import io.millrace.kafka.group.state.ConsumerSnapshot;
-import io.millrace.kafka.group.state.Holding;
 import io.millrace.kafka.group.state.NamedPartition;
+import io.millrace.kafka.group.state.OwnedPartitions;
 import io.millrace.kafka.group.state.Snapshot;
 import io.millrace.kafka.group.state.Target;
 import io.millrace.replication.state.PartitionId;
@@ -38,7 +38,7 @@ class MembersCodecTest {
                 new Snapshot.Member("m", "i", "c", "h", 45, 60, List.of(), ByteString.EMPTY),
                 new ConsumerMember.Subscription(Set.of("s"), "t.*", "range", "r"),
                 new Target.Share(Set.of("t"), Set.of(partition(0))),
-                new Holding(6, 5, Map.of(partition(1), 3), Map.of(partition(2), 4)),
+                new OwnedPartitions(6, 5, Map.of(partition(1), 3), Map.of(partition(2), 4)),
                 true);
         ConsumerSnapshot group = new ConsumerSnapshot(9, 8, 7, List.of(member));
         byte[] bytes = HexFormat.of().parseHex(GOLDEN);

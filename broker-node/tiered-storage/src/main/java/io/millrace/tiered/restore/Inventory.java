@@ -37,7 +37,7 @@ final class Inventory {
     private static final int MAX_TOPICS = 1_000;
 
     private final RestorePoint point;
-    private final Translation translation;
+    private final RestoreMapping mapping;
     private final PackListing packs;
     private final Map<UUID, Totals> totals = new HashMap<>();
     private final Map<ByteString, SnapshotEntry.Group> groups = new HashMap<>();
@@ -55,22 +55,22 @@ final class Inventory {
         private int leaderEpoch;
     }
 
-    private Inventory(RestorePoint point, Translation translation, PackListing packs) {
+    private Inventory(RestorePoint point, RestoreMapping mapping, PackListing packs) {
         this.point = point;
-        this.translation = translation;
+        this.mapping = mapping;
         this.packs = packs;
     }
 
     /** Blocks on the object store. */
-    static Inventory of(RestorePoint point, Translation translation) {
-        return of(point, translation, new PackListing(point));
+    static Inventory of(RestorePoint point, RestoreMapping mapping) {
+        return of(point, mapping, new PackListing(point));
     }
 
     /** @param packs may have the results of reading them */
-    static Inventory of(RestorePoint point, Translation translation, PackListing packs) {
-        Inventory inventory = new Inventory(point, translation, packs);
+    static Inventory of(RestorePoint point, RestoreMapping mapping, PackListing packs) {
+        Inventory inventory = new Inventory(point, mapping, packs);
         point.manifest().shards().forEach(inventory::read);
-        for (Topic topic : translation.topics()) {
+        for (Topic topic : mapping.topics()) {
             if (!topic.isGrowing()
                     && inventory.totals(topic).partitions != topic.partitions().size()) {
                 throw point.invalid("its snapshots lack partitions of topic " + topic.qualifiedName());
@@ -80,7 +80,7 @@ final class Inventory {
     }
 
     private void read(Manifest.ShardSnapshot shard) {
-        PartitionSections sections = new PartitionSections(translation, shard.shard());
+        PartitionSections sections = new PartitionSections(mapping, shard.shard());
         point.read(shard, entry -> {
             PartitionSections.Section section = sections.of(entry);
             if (section != null) {
@@ -148,7 +148,7 @@ final class Inventory {
 
     /** @throws io.millrace.error.FaultException CORRUPT if records cannot be restored, unless they may be skipped */
     void requireUsable() {
-        if (damagedRanges > 0 && !translation.restore().getSkipsDamaged()) {
+        if (damagedRanges > 0 && !mapping.restore().getSkipsDamaged()) {
             throw Faults.failed(
                     ErrorCode.CORRUPT,
                     "backup",
@@ -183,11 +183,11 @@ final class Inventory {
 
     /** Returns the groups to restore. With a single topic, these are the groups that have read it. */
     Collection<SnapshotEntry.Group> groups() {
-        if (!translation.restore().hasTopic()) {
+        if (!mapping.restore().hasTopic()) {
             return groups.values();
         }
         Set<String> shareGroups = new HashSet<>();
-        for (Topic topic : translation.topics()) {
+        for (Topic topic : mapping.topics()) {
             topic.queues().values().stream()
                     .filter(queue -> !queue.group().isEmpty())
                     .forEach(queue -> shareGroups.add(
@@ -212,7 +212,7 @@ final class Inventory {
 
     RestoreSummary plan(int users, List<String> warnings) {
         List<RestoreSummary.Topic> topics =
-                translation.topics().stream().map(this::summary).toList();
+                mapping.topics().stream().map(this::summary).toList();
         return RestoreSummary.newBuilder()
                 .setRepository(point.repository().id())
                 .setRestorePoint(BackupMessages.point(point.manifest().id()))
@@ -238,7 +238,7 @@ final class Inventory {
 
     private RestoreSummary.Topic summary(Topic topic) {
         return RestoreSummary.Topic.newBuilder()
-                .setName(translation.name(topic).toString())
+                .setName(mapping.name(topic).toString())
                 .setPartitions(topic.partitions().size())
                 .setQueues(topic.queues().size())
                 .setRecords(totals(topic).records)

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * reassigned is in two snapshots; the source's metadata decides which one counts. Used once.
  */
 final class PartitionSections {
-    private final Translation translation;
+    private final RestoreMapping mapping;
     private final int shard;
     private @Nullable Section current;
 
@@ -20,8 +20,8 @@ final class PartitionSections {
      */
     record Section(Topic topic, SnapshotEntry.Partition partition, boolean isBackedUp) {}
 
-    PartitionSections(Translation translation, int shard) {
-        this.translation = translation;
+    PartitionSections(RestoreMapping mapping, int shard) {
+        this.mapping = mapping;
         this.shard = shard;
     }
 
@@ -34,7 +34,7 @@ final class PartitionSections {
     Section of(SnapshotEntry entry) {
         if (entry.hasPartition()) {
             SnapshotEntry.Partition partition = entry.getPartition();
-            Topic topic = translation.topic(partition.getTopicId());
+            Topic topic = mapping.topic(partition.getTopicId());
             current = topic != null
                             && partition.getNumber() < topic.partitions().size()
                             && topic.partitions().get(partition.getNumber()).shard() == shard

@@ -91,12 +91,12 @@ public final class RestoreCoordinator implements Controller {
             throw expired(restore);
         }
         RestorePoint point = RestorePoint.read(source, manifest);
-        Translation translation = new Translation(point.image(), restore);
-        Inventory inventory = Inventory.of(point, translation);
+        RestoreMapping mapping = new RestoreMapping(point.image(), restore);
+        Inventory inventory = Inventory.of(point, mapping);
         lock(restore, point, inventory.newestPacks());
         inventory.requireUsable();
-        new RestoreRun(cluster, point, translation, inventory).run();
-        LOG.info("Restored {} topic(s) from {}", translation.topics().size(), point);
+        new RestoreRun(cluster, point, mapping, inventory).run();
+        LOG.info("Restored {} topic(s) from {}", mapping.topics().size(), point);
     }
 
     /** @param newestPacks by the number of their repository in the restore point */

@@ -51,7 +51,7 @@ final class RestoreRun {
 
     private final Cluster cluster;
     private final RestorePoint point;
-    private final Translation translation;
+    private final RestoreMapping mapping;
     private final Inventory inventory;
     private final RestoreEntries entries;
     private long restoredPartitions;
@@ -63,25 +63,24 @@ final class RestoreRun {
         }
     }
 
-    RestoreRun(Cluster cluster, RestorePoint point, Translation translation, Inventory inventory) {
+    RestoreRun(Cluster cluster, RestorePoint point, RestoreMapping mapping, Inventory inventory) {
         this.cluster = cluster;
         this.point = point;
-        this.translation = translation;
+        this.mapping = mapping;
         this.inventory = inventory;
-        this.entries =
-                new RestoreEntries(cluster.metadata(), translation.restore().getId());
+        this.entries = new RestoreEntries(cluster.metadata(), mapping.restore().getId());
         this.reportedNanos = cluster.nanos().getAsLong();
     }
 
     /** @throws io.millrace.error.FaultException also FENCED if the restore was cancelled */
     void run() {
-        boolean isWholeCluster = !translation.restore().hasTopic();
+        boolean isWholeCluster = !mapping.restore().hasTopic();
         if (isWholeCluster) {
-            entries.addNamespaces(translation.namespaces());
+            entries.addNamespaces(mapping.namespaces());
             point.image().links().values().forEach(entries::addLink);
         }
-        entries.addTopics(translation.topics().stream()
-                .map(topic -> translation.restored(topic, inventory.epochBase(topic)))
+        entries.addTopics(mapping.topics().stream()
+                .map(topic -> mapping.restored(topic, inventory.epochBase(topic)))
                 .map(new QueueCopies(runningImage())::renamed)
                 .toList());
         ClusterImage withTopics = runningImage();
@@ -93,7 +92,7 @@ final class RestoreRun {
             var unused = forEachGroup(
                     (scope, group) -> complete(scope, group, Objects.requireNonNull(groups.get(group.getId()))));
             if (isWholeCluster) {
-                entries.addAccess(translation.access(runningImage().access()));
+                entries.addAccess(mapping.access(runningImage().access()));
                 addQuotas();
             }
             entries.end(restoredPartitions, "");
@@ -105,8 +104,8 @@ final class RestoreRun {
 
     /** The metadata leaves out a queue whose name was taken after it was chosen. Its backlog would then expire. */
     private void requireQueues(ClusterImage image) {
-        for (Topic topic : translation.topics()) {
-            Topic wanted = translation.restored(topic, 0);
+        for (Topic topic : mapping.topics()) {
+            Topic wanted = mapping.restored(topic, 0);
             if (Objects.requireNonNull(image.topic(wanted.id())).queues().size()
                     < wanted.queues().size()) {
                 throw Faults.invalid(
@@ -123,7 +122,7 @@ final class RestoreRun {
         for (List<SnapshotEntry.Group> some : Lists.partition(List.copyOf(inventory.groups()), GROUPS_AT_ONCE)) {
             ClusterImage image = cluster.commands().router().image();
             cluster.commands()
-                    .inBatches(some, group -> image.homeShard(translation.name(group)), deadline(), step)
+                    .inBatches(some, group -> image.homeShard(mapping.name(group)), deadline(), step)
                     .forEach((group, id) -> ids.put(group.getId(), id.get()));
             advance(0);
         }
@@ -132,16 +131,13 @@ final class RestoreRun {
 
     /** Returns the id of the group with this name, which may exist already. */
     private CompletableFuture<UUID> createGroup(CallScope scope, SnapshotEntry.Group group) {
-        QualifiedName name = translation.name(group);
-        return atHome(
-                        scope,
-                        name,
-                        new ShardCommand.CreateGroup(name.key(), translation.derived(IdBytes.id(group.getId()))))
+        QualifiedName name = mapping.name(group);
+        return atHome(scope, name, new ShardCommand.CreateGroup(name.key(), mapping.derived(IdBytes.id(group.getId()))))
                 .thenApply(created -> created.group().id());
     }
 
     private CompletableFuture<UUID> complete(CallScope scope, SnapshotEntry.Group group, UUID id) {
-        SnapshotEntry.Group whole = translation.restored(group, id);
+        SnapshotEntry.Group whole = mapping.restored(group, id);
         SnapshotEntry.Group plain =
                 whole.toBuilder().clearSubscriptions().clearPaused().build();
         List<Message> rows = new ArrayList<>(whole.getSubscriptionsList());
@@ -158,7 +154,7 @@ final class RestoreRun {
             }
             commands.add(RestoreRowsCommand.newBuilder().addGroups(part).build());
         }
-        return Steps.inOrder(commands, one -> atHome(scope, translation.name(group), new ShardCommand.RestoreRows(one)))
+        return Steps.inOrder(commands, one -> atHome(scope, mapping.name(group), new ShardCommand.RestoreRows(one)))
                 .thenApply(done -> id);
     }
 
@@ -178,7 +174,7 @@ final class RestoreRun {
                 shard -> writers.computeIfAbsent(
                         shard, any -> new RowWriter(shard, cluster.commands(), cluster.nanos(), this::advance)));
         for (Manifest.ShardSnapshot shard : point.manifest().shards()) {
-            ShardCopy copy = new ShardCopy(translation, inventory, target, shard.shard());
+            ShardCopy copy = new ShardCopy(mapping, inventory, target, shard.shard());
             point.read(shard, copy);
             copy.finish();
         }

@@ -72,7 +72,7 @@ public final class Restores {
         RestorePoint point = RestorePoints.require(repositories.current(), request.at());
         return Inventory.of(
                         point,
-                        new Translation(point.image(), intent(request, point).build()))
+                        new RestoreMapping(point.image(), intent(request, point).build()))
                 .plan(
                         point.image().access().users().size(),
                         List.of(
@@ -130,8 +130,9 @@ public final class Restores {
                 .setKeepsIds(request.topic() == null
                         && used.stream().allMatch(id -> image.backups().numberOf(id) == 0));
         ClusterImage begun = changed(image, RestoreChanges.begin(image, restore.build(), List.copyOf(used)));
-        Translation translation = new Translation(point.image(), begun.backups().restore());
-        List<Topic> topics = translation.topics();
+        RestoreMapping mapping =
+                new RestoreMapping(point.image(), begun.backups().restore());
+        List<Topic> topics = mapping.topics();
         if (request.topic() != null && topics.isEmpty()) {
             throw Faults.failed(
                     ErrorCode.UNKNOWN_TOPIC,
@@ -139,7 +140,7 @@ public final class Restores {
                     "Topic " + request.topic().source() + " is not in " + point
                             + ". Choose a time at which it existed with --at, or another repository with --from.");
         }
-        List<String> warnings = new ArrayList<>(tryOut(begun, translation));
+        List<String> warnings = new ArrayList<>(tryOut(begun, mapping));
         if (image.backups().current() == 0) {
             warnings.add(
                     "This cluster cannot write to the object store so far. If the store refuses the lock, nothing keeps the"
@@ -163,7 +164,7 @@ public final class Restores {
             }
             warnings.add(message);
         }
-        Inventory inventory = Inventory.of(point, translation);
+        Inventory inventory = Inventory.of(point, mapping);
         RestoreSummary plan = inventory.plan(request.topic() == null ? newUsers(point, image.access()) : 0, warnings);
         return new Prepared(restore.setPartitions(plan.getPartitions()).build(), used, inventory, plan);
     }
@@ -186,13 +187,13 @@ public final class Restores {
     }
 
     /** Creates the topics in a copy of the metadata, which finds names in use and exceeded quotas. Returns warnings. */
-    private static List<String> tryOut(ClusterImage image, Translation translation) {
-        boolean isWholeCluster = !translation.restore().hasTopic();
-        List<Topic> topics = translation.topics().stream()
-                .map(topic -> translation.restored(topic, 0))
+    private static List<String> tryOut(ClusterImage image, RestoreMapping mapping) {
+        boolean isWholeCluster = !mapping.restore().hasTopic();
+        List<Topic> topics = mapping.topics().stream()
+                .map(topic -> mapping.restored(topic, 0))
                 .toList();
         ClusterImage before =
-                isWholeCluster ? changed(image, RestoreChanges.setNamespaces(image, translation.namespaces())) : image;
+                isWholeCluster ? changed(image, RestoreChanges.setNamespaces(image, mapping.namespaces())) : image;
         QueueCopies copies = new QueueCopies(before);
         var unused = changed(
                 before,
@@ -216,8 +217,8 @@ public final class Restores {
         warn(
                 warnings,
                 "These users exist already, and keep their own passwords and tokens",
-                translation.source().access().users().keySet().stream()
-                        .filter(user -> isWholeCluster && translation.isOtherUser(user, image.access()))
+                mapping.source().access().users().keySet().stream()
+                        .filter(user -> isWholeCluster && mapping.isOtherUser(user, image.access()))
                         .toList());
         return warnings;
     }

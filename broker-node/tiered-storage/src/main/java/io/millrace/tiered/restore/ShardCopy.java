@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * passes them to the writer of the partition's new shard. Used once.
  */
 final class ShardCopy implements Consumer<SnapshotEntry> {
-    private final Translation translation;
+    private final RestoreMapping mapping;
     private final Inventory inventory;
     private final Target target;
     private final PartitionSections sections;
@@ -43,11 +43,11 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
     /** @param topic of this cluster */
     private record Open(Topic topic, PartitionId id, RowWriter writer, boolean hasRecords) {}
 
-    ShardCopy(Translation translation, Inventory inventory, Target target, int sourceShard) {
-        this.translation = translation;
+    ShardCopy(RestoreMapping mapping, Inventory inventory, Target target, int sourceShard) {
+        this.mapping = mapping;
         this.inventory = inventory;
         this.target = target;
-        this.sections = new PartitionSections(translation, sourceShard);
+        this.sections = new PartitionSections(mapping, sourceShard);
     }
 
     @Override
@@ -74,7 +74,7 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
     }
 
     private void begin(PartitionSections.Section section) {
-        Topic topic = target.topics().apply(translation.id(section.topic().id()));
+        Topic topic = target.topics().apply(mapping.id(section.topic().id()));
         SnapshotEntry.Partition.Builder partition =
                 section.partition().toBuilder().setTopicId(IdBytes.of(topic.id()));
         if (!inventory.hasRecords(section)) {
@@ -135,7 +135,7 @@ final class ShardCopy implements Consumer<SnapshotEntry> {
     }
 
     private Optional<ByteString> queue(ByteString former, Open partition) {
-        UUID id = translation.id(IdBytes.id(former));
+        UUID id = mapping.id(IdBytes.id(former));
         return Optional.ofNullable(partition.topic().queueWithId(id)).map(queue -> IdBytes.of(id));
     }
 }

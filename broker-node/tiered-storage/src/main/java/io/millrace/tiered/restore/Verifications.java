@@ -138,7 +138,7 @@ public final class Verifications {
             listener.checked(checked, total);
         }
         RestoreSummary plan = Inventory.of(
-                        point, new Translation(point.image(), RestoreRow.getDefaultInstance()), packs)
+                        point, new RestoreMapping(point.image(), RestoreRow.getDefaultInstance()), packs)
                 .plan(
                         point.image().access().users().size(),
                         Stream.concat(warnings.stream(), descriptionDamage(point.repository()).stream())

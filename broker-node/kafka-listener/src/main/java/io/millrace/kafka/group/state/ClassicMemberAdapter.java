@@ -92,7 +92,7 @@ record ClassicMemberAdapter(ConsumerGroup group, ConsumerRoster members) {
         if ((!type.isEmpty() && !type.equals(ConsumerProtocol.TYPE)) || (!name.isEmpty() && !name.equals(protocol))) {
             return Action.Synced.failed(request, INCONSISTENT_GROUP_PROTOCOL);
         }
-        Holding holding = entry.member().holding();
+        OwnedPartitions holding = entry.member().holding();
         entry.lastRequest = now;
         entry.deadline = ConsumerRoster.NEVER;
         if (!holding.revoking().isEmpty()) {
@@ -115,7 +115,7 @@ record ClassicMemberAdapter(ConsumerGroup group, ConsumerRoster members) {
             return error;
         }
         entry.lastRequest = now;
-        Holding holding = entry.member().holding();
+        OwnedPartitions holding = entry.member().holding();
         if (holding.revoking().isEmpty() && group.step(entry, partition -> true).equals(holding)) {
             return NONE;
         }

@@ -235,10 +235,10 @@ public final class ConsumerGroup implements KafkaGroup {
             return done(new Action.Reconciled(request, NONE, beat.epoch(), 0, null), now);
         }
         Entry entry = put(known, updated(known, beat), now);
-        Holding before = entry.member().holding();
+        OwnedPartitions before = entry.member().holding();
         // A member would not report the release of a partition that it has never received.
         boolean repeatsResponse = beat.epoch() != before.epoch() && beat.owned() == null;
-        Holding after = repeatsResponse ? before : reconcile(entry, beat.epoch(), beat::mayOwn, now);
+        OwnedPartitions after = repeatsResponse ? before : reconcile(entry, beat.epoch(), beat::mayOwn, now);
         boolean isChanged = !after.assigned().equals(before.assigned());
         if (isChanged || beat.owned() != null) {
             entry.isAcknowledged = beat.lists(after.assigned().keySet());
@@ -282,7 +282,8 @@ public final class ConsumerGroup implements KafkaGroup {
      */
     ConsumerMember updated(@Nullable Entry known, Snapshot.Member client, Subscription subscription) {
         return known == null
-                ? new ConsumerMember(client, subscription, Target.Share.NONE, Holding.empty(groupEpoch + 1), false)
+                ? new ConsumerMember(
+                        client, subscription, Target.Share.NONE, OwnedPartitions.empty(groupEpoch + 1), false)
                 : new ConsumerMember(
                         client,
                         subscription,
@@ -303,8 +304,8 @@ public final class ConsumerGroup implements KafkaGroup {
     }
 
     /** Moves a member one step towards its target. */
-    Holding reconcile(Entry entry, int ofEpoch, Predicate<NamedPartition> isOwned, long now) {
-        Holding next = step(entry, isOwned);
+    OwnedPartitions reconcile(Entry entry, int ofEpoch, Predicate<NamedPartition> isOwned, long now) {
+        OwnedPartitions next = step(entry, isOwned);
         if (next.epoch() != entry.member().holding().epoch()) {
             next = next.withPreviousEpoch(ofEpoch);
             entry.deadline = ConsumerRoster.NEVER;
@@ -319,8 +320,8 @@ public final class ConsumerGroup implements KafkaGroup {
     }
 
     /** Returns what a member would hold after {@link #reconcile}. */
-    Holding step(Entry entry, Predicate<NamedPartition> isOwned) {
-        Holding holding = entry.member().holding();
+    OwnedPartitions step(Entry entry, Predicate<NamedPartition> isOwned) {
+        OwnedPartitions holding = entry.member().holding();
         if (isReconciled(entry)) {
             return holding;
         }

@@ -15,7 +15,11 @@ import java.util.stream.Collectors;
  * @param isAway whether the member is static, has left, and keeps its partitions for its next process
  */
 public record ConsumerMember(
-        Snapshot.Member client, Subscription subscription, Target.Share target, Holding holding, boolean isAway) {
+        Snapshot.Member client,
+        Subscription subscription,
+        Target.Share target,
+        OwnedPartitions holding,
+        boolean isAway) {
     private static final int NAME_HEAP_BYTES = 64;
     private static final int PARTITION_HEAP_BYTES = 96;
 
@@ -58,7 +62,7 @@ public record ConsumerMember(
         return Sets.filter(target.partitions(), one -> topics.contains(one.topic()));
     }
 
-    ConsumerMember with(Holding next) {
+    ConsumerMember with(OwnedPartitions next) {
         return new ConsumerMember(client, subscription, target, next, isAway);
     }
 

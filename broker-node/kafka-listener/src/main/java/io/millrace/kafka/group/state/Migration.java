@@ -56,7 +56,8 @@ public final class Migration {
                     one.withOnly(classic.protocol()),
                     ConsumerMember.Subscription.of(subscribed.topics()),
                     new Target.Share(Set.of(), assigned),
-                    new Holding(epoch, epoch, Maps.toMap(assigned, any -> epoch), Maps.toMap(revoking, any -> epoch)),
+                    new OwnedPartitions(
+                            epoch, epoch, Maps.toMap(assigned, any -> epoch), Maps.toMap(revoking, any -> epoch)),
                     false));
         }
         return new ConsumerSnapshot(Math.max(epoch, group.floor()), epoch + 1, epoch, members);

@@ -74,10 +74,10 @@ public final class WholeTopics {
 
     /** A share consumer neither commits offsets nor revokes partitions, so their epochs do not matter. */
     private static ConsumerMember convert(ConsumerMember member, UnaryOperator<Set<NamedPartition>> form) {
-        Holding held = member.holding();
+        OwnedPartitions held = member.holding();
         Map<NamedPartition, Integer> assigned =
                 Maps.toMap(form.apply(held.assigned().keySet()), any -> held.epoch());
         return member.with(new Target.Share(Set.of(), form.apply(member.target().partitions())))
-                .with(new Holding(held.epoch(), held.previousEpoch(), assigned, Map.of()));
+                .with(new OwnedPartitions(held.epoch(), held.previousEpoch(), assigned, Map.of()));
     }
 }

@@ -314,14 +314,14 @@ final class ConsumerGroupModel {
 
     /** Checks the epoch of a response, and returns the member's stored partitions. */
     private Set<NamedPartition> storedAssignment(SimulatedConsumer client, String id, int epoch) {
-        Optional<Holding> holding = storedHolding(id).filter(one -> one.epoch() == epoch);
+        Optional<OwnedPartitions> holding = storedHolding(id).filter(one -> one.epoch() == epoch);
         check(holding.isPresent() && epochs.getOrDefault(id, 0) <= epoch, Invariant.STORED, id + " in epoch " + epoch);
         epochs.put(id, epoch);
         client.storedId = id;
         return holding.orElseThrow().assigned().keySet();
     }
 
-    private Optional<Holding> storedHolding(String id) {
+    private Optional<OwnedPartitions> storedHolding(String id) {
         return stored instanceof ConsumerSnapshot snapshot
                 ? snapshot.members().stream()
                         .filter(one -> one.id().equals(id))

@@ -53,11 +53,11 @@ class ConsumerGroupRulesTest {
                         "PendingResponses",
                         "response.withError(KafkaError.NOT_COORDINATOR)",
                         "response"),
-                rule("a release raises the epoch", Invariant.COMMIT_ORDER, "Holding", "epoch + 1", "epoch"),
+                rule("a release raises the epoch", Invariant.COMMIT_ORDER, "OwnedPartitions", "epoch + 1", "epoch"),
                 rule(
                         "an old epoch commits only what it had",
                         Invariant.COMMIT_ORDER,
-                        "Holding",
+                        "OwnedPartitions",
                         "one.getValue() <= ofEpoch",
                         "true"),
                 rule(
@@ -75,7 +75,7 @@ class ConsumerGroupRulesTest {
                 rule(
                         "the previous epoch is accepted",
                         Invariant.NOT_FENCED,
-                        "Holding",
+                        "OwnedPartitions",
                         "ofEpoch == previousEpoch",
                         "false"),
                 rule(

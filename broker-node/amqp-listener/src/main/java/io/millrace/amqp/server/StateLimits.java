@@ -14,16 +14,16 @@ import io.millrace.broker.admission.Lane;
  * @param transactions published messages, until their commit is stored
  * @param replies frames other than deliveries that wait for their socket
  */
-record Quotas(Quota sessions, Quota unacked, Quota transactions, Quota replies) {
+record StateLimits(Quota sessions, Quota unacked, Quota transactions, Quota replies) {
     /** An estimate for a channel, or for a consumer with its session at the queue. */
     static final int SESSION_BYTES = 3 << 10;
 
     /** An estimate for an unacked message, here and at the queue. */
     static final int UNACKED_BYTES = 384;
 
-    static Quotas of(Admission admission) {
+    static StateLimits of(Admission admission) {
         long bytes = admission.limitBytes(Lane.APPEND);
-        return new Quotas(new Quota(bytes), new Quota(bytes), new Quota(bytes / 2), new Quota(bytes / 4));
+        return new StateLimits(new Quota(bytes), new Quota(bytes), new Quota(bytes / 2), new Quota(bytes / 4));
     }
 
     long usedBytes() {

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * Selects what a restore takes from the source's metadata, and gives it the names, ids and shards of this cluster. Pure,
  * so every leader that continues the restore gets the same results.
  */
-record Translation(ClusterImage source, RestoreRow restore) {
+record RestoreMapping(ClusterImage source, RestoreRow restore) {
 
     /** Returns the source's topics that are restored, by name. */
     List<Topic> topics() {

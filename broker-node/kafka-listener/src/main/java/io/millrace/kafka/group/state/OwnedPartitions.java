@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
  * @param previousEpoch the epoch that the member still uses if the last response was lost
  * @param revoking partitions that the member has to release
  */
-public record Holding(
+public record OwnedPartitions(
         int epoch, int previousEpoch, Map<NamedPartition, Integer> assigned, Map<NamedPartition, Integer> revoking) {
-    public Holding {
+    public OwnedPartitions {
         assigned = ImmutableMap.copyOf(assigned);
         revoking = ImmutableMap.copyOf(revoking);
     }
 
-    static Holding empty(int epoch) {
-        return new Holding(epoch, epoch, Map.of(), Map.of());
+    static OwnedPartitions empty(int epoch) {
+        return new OwnedPartitions(epoch, epoch, Map.of(), Map.of());
     }
 
     Set<NamedPartition> all() {
@@ -37,27 +37,27 @@ public record Holding(
      * Revokes the partitions that are not wanted, and releases those that the member has stopped reading. A release
      * raises the epoch, which fences the member's earlier commits of those partitions.
      */
-    Holding revoke(Set<NamedPartition> wanted, Predicate<NamedPartition> isOwned) {
+    OwnedPartitions revoke(Set<NamedPartition> wanted, Predicate<NamedPartition> isOwned) {
         Map<NamedPartition, Integer> kept = new HashMap<>();
         Map<NamedPartition, Integer> pending = new HashMap<>(revoking);
         assigned.forEach((partition, since) -> (wanted.contains(partition) ? kept : pending).put(partition, since));
         boolean hasReleased = pending.keySet().removeIf(isOwned.negate());
-        return new Holding(hasReleased ? epoch + 1 : epoch, previousEpoch, kept, pending);
+        return new OwnedPartitions(hasReleased ? epoch + 1 : epoch, previousEpoch, kept, pending);
     }
 
     /** Takes the target's epoch and its free partitions, unless a revocation is pending. */
-    Holding assign(Set<NamedPartition> free, int targetEpoch) {
+    OwnedPartitions assign(Set<NamedPartition> free, int targetEpoch) {
         if (!revoking.isEmpty()) {
             return this;
         }
         int next = Math.max(epoch, targetEpoch);
         Map<NamedPartition, Integer> more = new HashMap<>(assigned);
         free.forEach(partition -> more.putIfAbsent(partition, next));
-        return new Holding(next, previousEpoch, more, revoking);
+        return new OwnedPartitions(next, previousEpoch, more, revoking);
     }
 
-    Holding withPreviousEpoch(int previous) {
-        return new Holding(epoch, previous, assigned, revoking);
+    OwnedPartitions withPreviousEpoch(int previous) {
+        return new OwnedPartitions(epoch, previous, assigned, revoking);
     }
 
     /** Whether a heartbeat has the current epoch, or shows that only the last response was lost. */

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
  * Finds the clients that keep memory for too long. Time is counted in ticks, so a pause of the broker does not count
  * against a client. Not thread safe.
  */
-final class Stalls {
+final class StallDetector {
     private final long slowTicks;
     private final long stalledTicks;
     private final Map<Grant, Watch> watches = new LinkedHashMap<>();
@@ -34,7 +34,7 @@ final class Stalls {
         }
     }
 
-    Stalls(Duration stallTime) {
+    StallDetector(Duration stallTime) {
         slowTicks = stallTime.dividedBy(Admission.TICK);
         stalledTicks = Math.min(
                 slowTicks, Math.max(slowTicks / 10, Duration.ofSeconds(1).dividedBy(Admission.TICK)));

@@ -8,7 +8,7 @@ import io.millrace.broker.queue.worker.Reservation;
  *
  * @param memory closed when the socket has taken the message, or it is not sent
  */
-public record Arrived(LeasedMessage held, Message message, Reservation memory) {
+public record DeliveredMessage(LeasedMessage held, Message message, Reservation memory) {
     public boolean isRedelivered() {
         return held.attempt() > 1;
     }
