@@ -2,6 +2,7 @@ package io.millrace.schemas.protobuf;
 
 import static com.google.common.base.Preconditions.checkArgument;
 import static io.millrace.schemas.format.SchemaLimits.MAX_DEPTH;
+import static io.millrace.schemas.format.SchemaLimits.MAX_SCHEMA_BYTES;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
@@ -16,7 +17,7 @@ import java.util.regex.Pattern;
  */
 final class ProtoText {
     /** Wire compares each top-level declaration with all earlier ones. */
-    private static final int MAX_DECLARATIONS = 10_000;
+    private static final int MAX_DECLARATIONS = 2_000;
 
     /** Each dot in the name of an option nests its value. */
     private static final int MAX_DOTS = 500;
@@ -37,7 +38,7 @@ final class ProtoText {
 
     static String prepare(String text) {
         ProtoText state = new ProtoText();
-        return TOKEN.matcher(text).replaceAll(token -> {
+        String prepared = TOKEN.matcher(text).replaceAll(token -> {
             try {
                 state.count(token.group());
                 return Matcher.quoteReplacement(rewrite(token.group()));
@@ -46,6 +47,8 @@ final class ProtoText {
                 throw new IllegalArgumentException("line " + line + ": " + e.getMessage(), e);
             }
         });
+        checkArgument(prepared.length() <= MAX_SCHEMA_BYTES, "it exceeds %s bytes with escapes", MAX_SCHEMA_BYTES);
+        return prepared;
     }
 
     private void count(String token) {
