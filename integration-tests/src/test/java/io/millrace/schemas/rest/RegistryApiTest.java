@@ -3,6 +3,7 @@ package io.millrace.schemas.rest;
 import static io.millrace.schemas.rest.RestCalls.fixed;
 import static io.millrace.schemas.rest.RestCalls.schema;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
@@ -12,8 +13,11 @@ import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.produce.PlainRecords;
 import io.millrace.client.Access;
+import io.millrace.client.Quotas;
+import io.millrace.schemas.format.SchemaType;
 import io.millrace.schemas.registry.SchemaRegistry;
-import io.millrace.testing.FullStage;
+import io.millrace.schemas.state.RegistryException;
+import io.millrace.schemas.state.SchemaSource;
 import io.millrace.testing.Nightly;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -277,6 +281,23 @@ final class RegistryApiTest {
     }
 
     @Test
+    void aLargeSchemaEvictsNoView() {
+        api.register("a", fixed(1));
+        for (char letter : new char[] {'x', 'y', 'z'}) {
+            var source =
+                    new SchemaSource(SchemaType.AVRO, String.valueOf(letter).repeat(900_000), List.of());
+            assertThatThrownBy(() -> secured.broker
+                            .broker
+                            .schemas()
+                            .cached(Caller.BROKER)
+                            .check("b", source))
+                    .isInstanceOf(RegistryException.class);
+        }
+        assertThat(secured.broker.broker.schemas().isKnown(inside.namespace(), "a", 1))
+                .isTrue();
+    }
+
+    @Test
     void nothingCrossesANamespace(@UniqueName String other) throws IOException {
         RestCalls first = api;
         first.register("part", fixed(1));
@@ -296,7 +317,7 @@ final class RegistryApiTest {
     }
 
     @Test
-    @FullStage
+    @Nightly
     void aFullNamespaceStaysReadableAndDoesNotAffectAnother(@UniqueName String other) throws IOException {
         RestCalls full = api;
         IntFunction<String> large =
@@ -308,6 +329,24 @@ final class RegistryApiTest {
         enter(other);
         assertThat(api.register("s", large.apply(17))).isEqualTo(1);
         full.expect("GET /schemas/ids/16/subjects", "['s16']");
+    }
+
+    @Test
+    @Nightly
+    void aNamespaceAboveItsQuotaAcceptsOnlyKnownSchemasAndDeletions() {
+        String large = schema("{'type':'int','note':'" + "x".repeat(600_000) + "'}");
+        api.register("a", large);
+        api.register("b", large);
+        secured.admin()
+                .admin()
+                .quotas()
+                .set(Quotas.Entity.NAMESPACE, inside.namespace().name(), Map.of(Quotas.Kind.STORED_BYTES, 1L << 20));
+        Awaitility.await()
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> core().admission().tenant(inside).isFull());
+        api.refused("POST /subjects/c/versions " + fixed(1), 42205);
+        assertThat(api.register("a", large)).isEqualTo(1);
+        api.ok("DELETE /subjects/a");
     }
 
     @Test

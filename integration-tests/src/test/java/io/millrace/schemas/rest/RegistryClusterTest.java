@@ -4,11 +4,13 @@ import static io.millrace.schemas.rest.RestCalls.fixed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.fixture.UniqueName;
 import io.millrace.broker.manage.JsonValues;
 import io.millrace.broker.metadata.routing.Partitions;
+import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +29,7 @@ final class RegistryClusterTest {
     }
 
     @Test
+    @FullStage
     void concurrentWritersGetDistinctIdsThatAllBrokersKnowAtOnce(
             @Shared TestCluster cluster, @UniqueName String subject) {
         ExecutorService threads = Executors.newCachedThreadPool();
@@ -35,6 +38,7 @@ final class RegistryClusterTest {
                     .mapToObj(writer -> CompletableFuture.supplyAsync(
                             () -> {
                                 RestCalls own = at(cluster, 1 + writer % 3);
+                                own.register(subject + "-shared", fixed(100));
                                 own.ok("PUT /config/" + subject + " {'compatibility':'NONE'}");
                                 int id = own.register(subject, fixed(writer));
                                 cluster.ids()
@@ -48,6 +52,7 @@ final class RegistryClusterTest {
         } finally {
             threads.shutdownNow();
         }
+        at(cluster, 2).expect("GET /subjects/" + subject + "-shared/versions", "[1]");
         RestCalls.basic(cluster.broker(1), "former:credentials")
                 .expect(
                         "GET /subjects/" + subject + "/versions",
@@ -81,6 +86,11 @@ final class RegistryClusterTest {
 
             cluster.startAll();
             assertThat(joined.register("later", fixed(3))).isEqualTo(3);
+
+            cluster.awaitReady();
+            new Reassigner(cluster.broker(1)).move("_schemas", 0);
+            assertThat(at(cluster, 2).register("moved", fixed(4))).isEqualTo(4);
+            joined.expect("GET /subjects", "['kept','later','moved']");
         }
     }
 }

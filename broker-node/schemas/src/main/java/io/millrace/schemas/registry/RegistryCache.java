@@ -2,6 +2,7 @@ package io.millrace.schemas.registry;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.Weigher;
 import com.google.common.primitives.Ints;
 import io.millrace.broker.name.Namespace;
 import io.millrace.schemas.avro.AvroSchema;
@@ -11,11 +12,14 @@ import io.millrace.schemas.format.SchemaParser;
 import io.millrace.schemas.json.JsonSchema;
 import io.millrace.schemas.protobuf.ProtobufSchema;
 import io.millrace.schemas.state.RegistryException;
+import io.millrace.schemas.state.RegistryState;
 import io.millrace.schemas.state.SchemaResolver;
+import java.util.function.ToLongFunction;
 
 /**
- * Keeps the most recently used views and parsed schemas within one memory limit. A parsed schema is found by its
- * content, so it is never out of date. Thread safe.
+ * Keeps the most recently used views and parsed schemas. Each kind has its own share of the memory, because a large
+ * schema must not evict views, which only a leader can replace. A parsed schema is found by its content, so it is
+ * never out of date. Thread safe.
  */
 final class RegistryCache {
     /** The estimated memory of a parsed schema, as a multiple of its text. */
@@ -23,42 +27,46 @@ final class RegistryCache {
 
     private static final int PARSED_BASE_BYTES = 4 << 10;
 
-    private final Cache<Object, Object> entries;
+    private final Cache<Namespace, RegistryView> views;
+    private final Cache<SchemaResolver.Input, Object> parsed;
 
-    RegistryCache(long maxBytes) {
-        entries = CacheBuilder.newBuilder()
+    RegistryCache(long maxViewBytes) {
+        views = bounded(
+                maxViewBytes,
+                (namespace, view) -> Ints.saturatedCast(view.state().heapBytes()));
+        parsed = bounded(maxViewBytes / 2, (input, result) -> weigh(input));
+    }
+
+    private static <K, V> Cache<K, V> bounded(long maxBytes, Weigher<K, V> weigher) {
+        return CacheBuilder.newBuilder()
                 .concurrencyLevel(1)
                 .maximumWeight(maxBytes)
-                .weigher(RegistryCache::weigh)
+                .weigher(weigher)
                 .build();
     }
 
-    private static int weigh(Object key, Object value) {
-        if (key instanceof SchemaResolver.Input input) {
-            long length = input.text().length()
-                    + input.references().entrySet().stream()
-                            .mapToLong(reference -> (long) reference.getKey().length()
-                                    + reference.getValue().length())
-                            .sum();
-            return Ints.saturatedCast(PARSED_BASE_BYTES + PARSED_FACTOR * length);
+    private static int weigh(SchemaResolver.Input input) {
+        long length = input.text().length();
+        for (var reference : input.references().entrySet()) {
+            length += (long) reference.getKey().length() + reference.getValue().length();
         }
-        return Ints.saturatedCast(((RegistryView) value).state().heapBytes());
+        return Ints.saturatedCast(PARSED_BASE_BYTES + PARSED_FACTOR * length);
     }
 
     RegistryView view(Namespace namespace) {
-        return entries.getIfPresent(namespace) instanceof RegistryView view ? view : RegistryView.NO_TOPIC;
+        return views.asMap().getOrDefault(namespace, RegistryView.NO_TOPIC);
     }
 
     void put(Namespace namespace, RegistryView view) {
-        entries.put(namespace, view);
+        views.put(namespace, view);
     }
 
     /** Failures are cached too, because each record of a topic may name the same invalid schema. */
     ParsedSchema parse(SchemaResolver.Input input) {
-        Object result = entries.getIfPresent(input);
+        Object result = parsed.getIfPresent(input);
         if (result == null) {
             result = parseOrRefuse(input);
-            entries.put(input, result);
+            parsed.put(input, result);
         }
         if (result instanceof RegistryException invalid) {
             throw invalid;
@@ -80,15 +88,16 @@ final class RegistryCache {
     }
 
     long bytes() {
-        return entries.asMap().entrySet().stream()
-                .mapToLong(entry -> weigh(entry.getKey(), entry.getValue()))
-                .sum();
+        return sum(RegistryState::heapBytes)
+                + parsed.asMap().keySet().stream()
+                        .mapToLong(RegistryCache::weigh)
+                        .sum();
     }
 
-    long skippedRecords() {
-        return entries.asMap().values().stream()
-                .mapToLong(value ->
-                        value instanceof RegistryView view ? view.state().skippedRecords() : 0)
+    long sum(ToLongFunction<RegistryState> figure) {
+        return views.asMap().values().stream()
+                .map(RegistryView::state)
+                .mapToLong(figure)
                 .sum();
     }
 }

@@ -58,12 +58,12 @@ public final class SchemaRegistry {
     public record Adoption(int subjects, int versions, long problemCount, List<String> problems, boolean wasOwned) {}
 
     /** @param readers reads the topic while threads of the executor wait, so it must be another pool */
-    public SchemaRegistry(Core core, Router router, long cacheBytes, Executor executor, Executor readers) {
+    public SchemaRegistry(Core core, Router router, long maxViewBytes, Executor executor, Executor readers) {
         this.core = core;
         this.router = router;
         this.executor = executor;
-        this.cache = new RegistryCache(cacheBytes);
-        this.reader = new RegistryReader(core.metadata(), core.partitions(), router, cacheBytes);
+        this.cache = new RegistryCache(maxViewBytes);
+        this.reader = new RegistryReader(core.metadata(), core.partitions(), router, maxViewBytes);
         this.views = new RegistryViews(reader, cache, readers);
         this.writer = new RegistryWriter(core, reader, views);
         router.handlers().registerAsync(PeerServiceGrpc.getReadSchemasMethod(), reader::serve);
@@ -78,7 +78,7 @@ public final class SchemaRegistry {
         metrics.gauge(
                 "millrace.schema.cache.bytes", "Estimated memory of the cached schemas", () -> (double) cache.bytes());
         metrics.gauge("millrace.schema.skipped.records", "Unreadable records in the cached topics _schemas", () ->
-                (double) cache.skippedRecords());
+                (double) cache.sum(RegistryState::skippedRecords));
     }
 
     public Executor executor() {
