@@ -50,6 +50,7 @@ import io.millrace.it.faults.workload.KeyedQueue;
 import io.millrace.it.faults.workload.NativeGroup;
 import io.millrace.it.faults.workload.NativeStream;
 import io.millrace.it.faults.workload.NativeTransactions;
+import io.millrace.it.faults.workload.Registrations;
 import io.millrace.it.faults.workload.RepeatedRequests;
 import io.millrace.it.faults.workload.ShareGroup;
 import java.util.List;
@@ -75,7 +76,8 @@ final class Catalog {
             KeyedQueue::new,
             AmqpQueue::new,
             EndingQueues::new,
-            Compaction::new);
+            Compaction::new,
+            Registrations::new);
 
     static final List<Factory> OPERATIONS =
             List.of(MovePartitions::new, Offload::new, Recall::new, BackUp::new, Erase::new);

@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
@@ -59,6 +60,7 @@ final class BatchSenderTest {
         private long producers;
         private long producer = -1;
         private int next;
+        private boolean checksSchemaIds;
 
         @Override
         public CompletableFuture<?> append(ByteBuffer batch, long deadlineNanos) {
@@ -100,7 +102,7 @@ final class BatchSenderTest {
 
         @Override
         public boolean checksSchemaIds() {
-            return false;
+            return checksSchemaIds;
         }
 
         @Override
@@ -144,6 +146,19 @@ final class BatchSenderTest {
 
     private static List<Integer> numbers(int to) {
         return IntStream.range(0, to).boxed().toList();
+    }
+
+    @Test
+    void messagesShareABatchOnlyIfTheirSchemaIdsAreAcceptedOrRefusedTogether() {
+        partition.checksSchemaIds = true;
+        for (String body : List.of("0000000001aa", "0000000001bb", "0000000002", "7b7d", "")) {
+            sender.add(HexFormat.of().parseHex(body), List.of(), fault -> {});
+        }
+        socket.runPendingTasks();
+
+        assertThat(partition.arriving)
+                .map(sent -> BatchHeader.read(sent.batch(), 0).recordCount())
+                .containsExactly(2, 1, 2);
     }
 
     @Test

@@ -11,10 +11,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.KeyRange;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.mirror.MirrorChanges.Shape;
 import io.millrace.broker.metadata.mirror.MirrorCommands;
 import io.millrace.internal.v1.MirrorPartitionState;
@@ -125,6 +127,42 @@ final class LinkPlanTest {
         assertThat(new LinkPlan(LINK, image, cluster())
                         .nextShape(topic, source("orders", SOURCE_ID, 2, 3, null), changed))
                 .isEqualTo(new Shape(KeyRange.divide(2), Map.of("retention.millis", "1000"), 1_000_003));
+    }
+
+    @Test
+    void schemaSettingsNeedFormats4AndTheOwnerNeedsTheSameName() {
+        SourceTopic schemas = source("_schemas", null, 1, 0, null);
+        SourceSettings settings =
+                new SourceSettings(Map.of("schemas.owner", "millrace", "schema.validation", "id"), Map.of());
+        ClusterImage finalized = changed(image.raiseFormats(Formats.FOURTH));
+
+        assertThat(List.of(
+                        new LinkPlan(LINK, image, cluster()),
+                        new LinkPlan(LINK, finalized, cluster()),
+                        new LinkPlan(link("*", "west."), finalized, cluster())))
+                .map(plan -> plan.initialShape(schemas, settings).config())
+                .isEqualTo(List.of(Map.of(), settings.copied(), Map.of("schema.validation", "id")));
+    }
+
+    @Test
+    void aNewLinkWarnsIfItLeavesTheSchemasBehind() {
+        SourceTopic schemas = source("_schemas", null, 1, 0, null);
+
+        assertThat(schemasWarning(link("orders", ""), image, schemas)).contains("omit _schemas");
+        assertThat(schemasWarning(link("*", "west."), image, schemas)).contains("prefix");
+        assertThat(schemasWarning(LINK, image, schemas)).isEmpty();
+        assertThat(schemasWarning(link("orders", ""), image, ORDERS)).isEmpty();
+        assertThat(schemasWarning(link("orders", ""), Links.mirroring(schemas), schemas))
+                .isEmpty();
+    }
+
+    private static String schemasWarning(LinkEntry link, ClusterImage image, SourceTopic atSource) {
+        return LinkWarnings.missingSchemas(new LinkPlan(link, image, cluster(atSource)))
+                .orElse("");
+    }
+
+    private static LinkEntry link(String pattern, String prefix) {
+        return new LinkEntry("new", "kafka", "a", LINK.namespace(), List.of(pattern), List.of(), prefix, false);
     }
 
     @Test

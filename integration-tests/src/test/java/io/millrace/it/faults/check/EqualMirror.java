@@ -2,6 +2,7 @@ package io.millrace.it.faults.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MirrorTopic;
 import io.millrace.client.Mirrors;
@@ -20,7 +21,7 @@ public record EqualMirror() implements Check {
         try (MillraceClient mirror = round.connectToMirror()) {
             for (String topic : round.topics()) {
                 // A link does not copy the topics of AMQP queues.
-                if (topic.startsWith(round.name(""))) {
+                if (topic.startsWith(round.name("")) || topic.equals(SchemasTopic.NAME)) {
                     records += compare(round.testbed().client(), mirror, topic);
                 }
             }

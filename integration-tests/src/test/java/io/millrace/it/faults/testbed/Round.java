@@ -2,6 +2,7 @@ package io.millrace.it.faults.testbed;
 
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewLink;
@@ -106,12 +107,14 @@ public final class Round implements AutoCloseable {
         return Millrace.connect(mirrorAddress);
     }
 
-    /** Links the mirror broker to the topics and groups that have a name of this round. */
+    /** Links the mirror broker to the topics and groups that have a name of this round, and to its schemas, if any. */
     public void startMirroring() {
         try (MillraceClient client = connectToMirror()) {
             client.admin()
                     .mirrors()
-                    .create(NewLink.of(LINK, LINK).topics(name("*")).groups(name("*")));
+                    .create(NewLink.of(LINK, LINK)
+                            .topics(name("*"), SchemasTopic.NAME + "*")
+                            .groups(name("*")));
         }
     }
 
@@ -125,6 +128,12 @@ public final class Round implements AutoCloseable {
     /** Deletes all queues and topics, so that the next round reclaims their space during its faults. */
     public void deleteTopics() {
         MillraceClient client = testbed.client();
+        if (topics.contains(SchemasTopic.NAME)) {
+            Waits.retry(
+                    "the removal of the owner",
+                    () -> client.admin()
+                            .alterTopicConfig(SchemasTopic.NAME, Map.of("schemas.owner", "none"), List.of()));
+        }
         Waits.eventually("the deletion of all topics").untilAsserted(() -> {
             client.queues().list().forEach(queue -> client.queues().delete(queue.name(), true));
             client.admin().listTopics().forEach(topic -> client.admin().deleteTopic(topic.name()));

@@ -1,0 +1,88 @@
+package io.millrace.broker.metadata.image;
+
+import static io.millrace.broker.metadata.image.ClusterImageTest.changed;
+import static io.millrace.broker.metadata.image.ClusterImageTest.formed;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.broker.metadata.image.ClusterImage.Outcome;
+import io.millrace.broker.metadata.link.Mirror;
+import io.millrace.broker.metadata.scale.ReassignmentChanges;
+import io.millrace.broker.name.Namespace;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+final class SchemasTopicTest {
+    private static final UUID ID = new UUID(3, 3);
+
+    private final ClusterImage image =
+            changed(TopicChanges.ready(changed(create(SchemasTopic.NAME, 1, SchemasTopic.SETTINGS)), ID));
+    private final Topic topic = requireNonNull(image.topic(ID));
+
+    private static Outcome create(String name, int partitions, Map<String, String> config) {
+        return TopicChanges.create(
+                formed(1),
+                new ClusterImage.NewTopic(
+                        ID,
+                        Namespace.DEFAULT,
+                        name,
+                        partitions,
+                        1,
+                        Placement.RANGES,
+                        config,
+                        Map.of(),
+                        List.of(),
+                        null));
+    }
+
+    private static void assertRefused(Outcome outcome, String reason) {
+        assertThat(outcome)
+                .isInstanceOfSatisfying(
+                        Outcome.Refused.class,
+                        refused -> assertThat(refused.fault().message()).contains(reason));
+    }
+
+    @Test
+    void theOwnerRequiresTheNameOnePartitionAndCompaction() {
+        assertRefused(create("orders", 1, SchemasTopic.SETTINGS), "only to the topic _schemas");
+        assertRefused(create(SchemasTopic.NAME, 2, SchemasTopic.SETTINGS), "one partition");
+        assertRefused(create(SchemasTopic.NAME, 1, Map.of("schemas.owner", "millrace")), "cleanup.policy=compact");
+        assertRefused(
+                TopicChanges.alter(
+                        changed(create(SchemasTopic.NAME, 2, Map.of())),
+                        ID,
+                        new TopicChanges.Settings(SchemasTopic.SETTINGS, Set.of(), Map.of(), Set.of())),
+                "one partition");
+    }
+
+    @Test
+    void theMetadataDeletesAMirrorButNotAnOwnedTopic() {
+        Mirror mirror = new Mirror("old", new Mirror.Origin("a", null, SchemasTopic.NAME), Mirror.State.FAILED, "");
+
+        assertRefused(TopicChanges.delete(image, ID), "schemas.owner=none");
+        assertThat(TopicChanges.delete(
+                        image.withTopic(topic.withMode(topic.mode().next(mirror, false))), ID))
+                .isInstanceOf(Outcome.Changed.class);
+    }
+
+    @Test
+    void idsAreSkippedAfterARecoveryButNotAfterAMove() {
+        assertThat(SchemasTopic.skippedIds(topic, 5, 5 + RecoveryChanges.TERM_GAP))
+                .isEqualTo(100_000);
+        assertThat(SchemasTopic.skippedIds(topic, 5, 50 + ReassignmentChanges.EPOCH_GAP))
+                .isZero();
+    }
+
+    @Test
+    void theIdsOfAnotherRegistryAreSkippedAfterAFailoverOrARestore() {
+        assertThat(List.of(
+                        topic,
+                        topic.withMode(topic.mode().asFailover(true)),
+                        topic.copiedAs(new UUID(4, 4), topic.qualifiedName())))
+                .map(one -> SchemasTopic.skippedIds(one, SchemasTopic.NO_EPOCH, 1_000_001))
+                .containsExactly(0, 100_000, 100_000);
+    }
+}
