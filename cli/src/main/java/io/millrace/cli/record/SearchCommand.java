@@ -40,7 +40,6 @@ import picocli.CommandLine.Parameters;
             "  millrace search orders --field items.0.sku=A-12 --header source=web --format json"
         })
 public final class SearchCommand extends ClientCommand {
-
     @Parameters(paramLabel = "TOPIC", arity = "0..1", description = "Topic to search.")
     private String topic = "";
 

@@ -7,6 +7,8 @@ import io.millrace.cli.FakeTerminal;
 import io.millrace.cli.Main;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.testing.FullStage;
+import io.millrace.testing.Nightly;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
 import java.nio.ByteBuffer;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Runs the commands that find, decode and erase records against a broker. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 final class SearchCommandsTest {
     private Sandbox millrace;
     private String topic;
@@ -61,14 +64,20 @@ final class SearchCommandsTest {
     }
 
     @Test
-    void findsAndErasesBinaryKeys() {
+    void findsBinaryKeys() {
         send(ByteBuffer.allocate(8).putLong(255).array(), "old", "new");
-        send(ByteBuffer.allocate(4).putInt(-2).array(), "int");
+
         for (String key : List.of("long -k 255", "hex -k 0x00000000000000Ff", "base64 -k AAAAAAAAAP8=")) {
             assertThat(run(0, "search TOPIC -f value --newest-first --key-format " + key)
                             .out())
                     .isEqualTo("new\nold\n");
         }
+    }
+
+    @Test
+    @Nightly
+    void erasesABinaryKey() {
+        send(ByteBuffer.allocate(4).putInt(-2).array(), "int");
         assertThat(run(0, "topic erase TOPIC --key=-2 --yes").err()).contains("--key-format");
         assertThat(run(0, "topic erase TOPIC --key=-2 --key-format int --yes").out())
                 .contains("erased 1 record ");
