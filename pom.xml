@@ -57,6 +57,7 @@
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <kafka.version>4.4.0</kafka.version>
+    <kotlin.version>2.1.21</kotlin.version>
     <!-- Also in the console's Pages.java, and in .ci/lint/package.json. -->
     <lit-html.version>3.3.2</lit-html.version>
     <logback.version>1.5.38</logback.version>
@@ -266,6 +267,11 @@
       </dependency>
 
       <!-- Versions our dependencies disagree about -->
+      <dependency>
+        <groupId>org.jetbrains.kotlin</groupId>
+        <artifactId>kotlin-stdlib</artifactId>
+        <version>${kotlin.version}</version>
+      </dependency>
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
