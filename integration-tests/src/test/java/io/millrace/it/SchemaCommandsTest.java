@@ -11,6 +11,7 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.Schemas;
 import io.millrace.it.cluster.CliTool;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ListSubjectsRequest;
 import io.millrace.v1.SchemaServiceGrpc;
 import java.io.IOException;
@@ -62,6 +63,7 @@ final class SchemaCommandsTest {
     }
 
     @Test
+    @FullStage
     void checksShowsAndDeletesVersions() {
         String incompatible = ORDER.replace("\"int\"", "\"boolean\"");
         assertThat(run(5, "schema check orders-value -", incompatible)).contains("incompatible", "count");
@@ -90,6 +92,7 @@ final class SchemaCommandsTest {
     }
 
     @Test
+    @FullStage
     void adoptsATopicOfAnotherRegistry() {
         run(0, "topic alter _schemas --set schemas.owner=none");
         run(0, "produce _schemas --format lines --key-separator =", "not=json");
@@ -135,6 +138,7 @@ final class SchemaCommandsTest {
     }
 
     @Test
+    @FullStage
     void splitsLargeRequestsAndResponses() {
         byte[] large = TEA.replace("tea", "x".repeat(800_000)).getBytes(UTF_8);
         List<byte[]> values = new ArrayList<>(Collections.nCopies(6, large));

@@ -1,6 +1,12 @@
 package io.millrace.cli.schema;
 
+import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import io.millrace.cli.command.CliException;
+import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.JsonObject;
+import io.millrace.cli.input.JsonErrors;
 import io.millrace.client.Schemas;
 import java.io.IOException;
 import java.util.Locale;
@@ -27,7 +33,23 @@ final class SchemaTypes {
         try {
             return ofKeywords(new JsonObject.Converter().convert(text).fields());
         } catch (TypeConversionException e) {
+            if (name.endsWith(".json") || text.stripLeading().startsWith("{")) {
+                requireJson(text);
+            }
             return null;
+        }
+    }
+
+    private static void requireJson(String text) throws IOException {
+        try (JsonParser json = new JsonFactory().createParser(text)) {
+            while (json.nextToken() != null) {
+                json.skipChildren();
+            }
+        } catch (JacksonException e) {
+            String line =
+                    e.getLocation() == null ? "" : " in line " + e.getLocation().getLineNr();
+            throw new CliException(
+                    ExitCode.REFUSED, "the schema has invalid JSON" + line + ": " + JsonErrors.reason(e), e);
         }
     }
 

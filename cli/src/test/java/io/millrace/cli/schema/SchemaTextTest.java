@@ -1,6 +1,7 @@
 package io.millrace.cli.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.client.Schemas;
 import java.io.IOException;
@@ -19,11 +20,17 @@ final class SchemaTextTest {
             a.proto  | message A {}                     | PROTOBUF
             -        | syntax = "proto3";               | PROTOBUF
             a.json   | {"type":"string"}                |
-            a.json   | {"type":                         |
+            a.json   | "string"                         |
             """)
     void detectsTheTypeUnlessItIsAmbiguous(String file, String text, Schemas.@Nullable Type expected)
             throws IOException {
         assertThat(SchemaTypes.detect(file, text)).isEqualTo(expected);
+    }
+
+    @Test
+    void namesTheLineOfInvalidJson() {
+        assertThatThrownBy(() -> SchemaTypes.detect("a.json", "{\"type\": \"object\",\n}"))
+                .hasMessageContaining("invalid JSON in line 2");
     }
 
     @Test
