@@ -48,9 +48,11 @@ public record SchemaSource(SchemaType type, String text, List<SchemaReference> r
         return json;
     }
 
-    /** Checks the size and the encoding, and removes a byte order mark and Windows line ends. */
+    /** Checks the size and the encoding, removes a byte order mark, and converts all line ends to LF. */
     SchemaSource cleaned() {
-        String clean = (text.startsWith("\uFEFF") ? text.substring(1) : text).replace("\r\n", "\n");
+        String clean = (text.startsWith("\uFEFF") ? text.substring(1) : text)
+                .replace("\r\n", "\n")
+                .replace('\r', '\n');
         int bytes = clean.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > SchemaLimits.MAX_SCHEMA_BYTES) {
             throw RegistryError.SCHEMA_TOO_LARGE.with("The field 'schema' has " + bytes + " bytes, and the limit is "

@@ -5,6 +5,7 @@ import static io.millrace.schemas.state.RegistryLog.fixed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.schemas.format.SchemaType;
 import io.millrace.testing.Nightly;
 import java.util.List;
 import java.util.Map;
@@ -67,6 +68,12 @@ final class RegistryChangesTest {
         log.register("s", withField("long"));
         assertThat(accepts("int")).isTrue();
         assertThat(log.register("s", withField("int"))).isEqualTo(first);
+    }
+
+    @Test
+    void aCarriageReturnEndsAComment() {
+        var source = new SchemaSource(SchemaType.PROTOBUF, "// Orders\rmessage M {}\r\n", List.of());
+        assertThat(source.cleaned().text()).isEqualTo("// Orders\nmessage M {}\n");
     }
 
     @Test
