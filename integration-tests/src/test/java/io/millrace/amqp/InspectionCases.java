@@ -32,8 +32,11 @@ import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import io.millrace.management.QueueStatistics;
 import io.millrace.v1.BrowseQueueRequest;
+import io.millrace.v1.DeadMessageAction;
 import io.millrace.v1.MessageView;
+import io.millrace.v1.PartitionRange;
 import io.millrace.v1.QueueServiceGrpc;
+import io.millrace.v1.ResolveDeadMessagesRequest;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.SubscribedRecord;
 import java.io.IOException;
@@ -281,6 +284,36 @@ abstract class InspectionCases {
                     .resolve(Action.RETURN, new Selection(List.of(OffsetRange.of(0, offset)), null, work));
             assertThat(bodies(dead, View.UNACKED)).containsExactly("0");
         }
+    }
+
+    @Test
+    void discardsOnlySelectedReadyLettersAlsoWithoutTheirSource() throws Exception {
+        declare(Map.of(), Map.of());
+        publish(0, 4);
+        reject(4);
+        channel.basicGet(dead, false);
+        channel.basicPublish("", dead, null, "plain".getBytes(UTF_8));
+        await().atMost(PATIENCE).until(() -> channel.messageCount(dead) == 4);
+        var queues = QueueServiceGrpc.newBlockingStub(broker(1).broker().channel());
+        var all = ResolveDeadMessagesRequest.newBuilder()
+                .setQueue(dead)
+                .setAction(DeadMessageAction.DEAD_DISCARD_LETTERS)
+                .build();
+        var one = all.toBuilder()
+                .addRanges(PartitionRange.newBuilder().setFrom(2).setTo(3))
+                .build();
+
+        assertThat(queues.resolveDeadMessages(all.toBuilder().setDryRun(true).build())
+                        .getMessages())
+                .isEqualTo(3);
+        assertThat(queues.resolveDeadMessages(one).getMessages()).isOne();
+        assertThat(bodies(dead, View.READY)).containsExactly("1", "3", "plain");
+        assertThat(bodies(work, View.READY)).isEmpty();
+
+        channel.queueDelete(work);
+        assertThat(queues.resolveDeadMessages(all).getSkipped()).isOne();
+        assertThat(bodies(dead, View.READY)).containsExactly("plain");
+        assertThat(bodies(dead, View.UNACKED)).containsExactly("0");
     }
 
     @Test

@@ -69,6 +69,13 @@ public record DeadLetterSources(QueueCore core, AmqpQueues amqp, Caller caller, 
         return problems;
     }
 
+    /** Returns a fault for each message that no other queue has dead-lettered, by its offset. */
+    Map<Long, Fault> checkDeadLettered(List<Letter> letters) {
+        Map<Long, Fault> problems = new HashMap<>();
+        letters.forEach(letter -> attempt(List.of(letter), problems, () -> sourceName(letter)));
+        return problems;
+    }
+
     /** Publishes letters. Returns why they may not be stored, by their offsets. */
     Map<Long, Fault> publish(List<Letter> letters) {
         Map<Long, Fault> problems = new HashMap<>();
@@ -106,11 +113,17 @@ public record DeadLetterSources(QueueCore core, AmqpQueues amqp, Caller caller, 
     }
 
     @CanIgnoreReturnValue
-    private PartitionId source(Letter letter) {
+    private String sourceName(Letter letter) {
         String name = letter.death().getQueue();
         if (name.isEmpty() || name.equals(queue)) {
             throw refusal("The message was not dead-lettered by another queue.");
         }
+        return name;
+    }
+
+    @CanIgnoreReturnValue
+    private PartitionId source(Letter letter) {
+        String name = sourceName(letter);
         if (!letter.isNative()) {
             requireWrite(Resource.queue(name));
             return Partitions.idOf(topicOf(name), 0);

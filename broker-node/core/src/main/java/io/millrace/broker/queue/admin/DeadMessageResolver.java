@@ -78,23 +78,36 @@ public final class DeadMessageResolver {
         Map<Audit.Result, Long> outcomes = new LinkedHashMap<>();
         Supplier<ResolveDeadMessagesResponse> pass =
                 () -> new Pass(caller, queue, request, partition, outcomes, deadlineNanos).run();
-        if (request.getAction() != DeadMessageAction.DEAD_RETURN) {
+        if (!isForLetters(request)) {
             String detail = request.getAction() == DeadMessageAction.DEAD_REDRIVE ? "redrive" : "purge dead messages";
             return request.getDryRun()
                     ? pass.get()
                     : caller.change(Operation.ALTER, resource).with(detail).get(pass);
         }
-        Change change = caller.change(Operation.READ, resource).with("return dead letters");
+        Change change = caller.change(Operation.READ, resource)
+                .with(isReturn(request) ? "return dead letters" : "discard dead letters");
         if (request.getDryRun()) {
             return pass.get();
         }
-        Formats.require(Formats.THIRD, core.admin().partitions().image(), "Returning dead letters");
+        Formats.require(
+                Formats.THIRD,
+                core.admin().partitions().image(),
+                isReturn(request) ? "Returning dead letters" : "Discarding dead letters");
         beginReturn(queue.queue());
         try {
             return change.getItems(pass, response -> audited(outcomes));
         } finally {
             endReturn(queue.queue());
         }
+    }
+
+    private static boolean isReturn(ResolveDeadMessagesRequest request) {
+        return request.getAction() == DeadMessageAction.DEAD_RETURN;
+    }
+
+    /** Returns whether the request applies to the ready messages of a dead-letter queue. */
+    private static boolean isForLetters(ResolveDeadMessagesRequest request) {
+        return isReturn(request) || request.getAction() == DeadMessageAction.DEAD_DISCARD_LETTERS;
     }
 
     private static List<Audit.Result> audited(Map<Audit.Result, Long> outcomes) {
@@ -109,7 +122,7 @@ public final class DeadMessageResolver {
             throw Faults.failed(
                     ErrorCode.OVERLOADED,
                     queue.resource(),
-                    "Another request is returning dead letters. Try again when it has ended.");
+                    "Another request is returning or discarding dead letters. Try again when it has ended.");
         }
     }
 
@@ -146,15 +159,15 @@ public final class DeadMessageResolver {
             this.request = request;
             this.deadlineNanos = deadlineNanos;
             this.scan = MessageScan.atLeader(
-                    core, queue, partition, isReturn() ? MessageView.VIEW_READY : MessageView.VIEW_DEAD, deadlineNanos);
+                    core,
+                    queue,
+                    partition,
+                    isForLetters(request) ? MessageView.VIEW_READY : MessageView.VIEW_DEAD,
+                    deadlineNanos);
             request.getRangesList()
                     .forEach(range -> open.add(
                             Range.closedOpen(range.getFrom(), range.hasTo() ? range.getTo() : Long.MAX_VALUE)));
             open.remove(Range.atLeast(scan.place().status().logEnd()));
-        }
-
-        private boolean isReturn() {
-            return request.getAction() == DeadMessageAction.DEAD_RETURN;
         }
 
         ResolveDeadMessagesResponse run() {
@@ -192,8 +205,8 @@ public final class DeadMessageResolver {
                     .filter(one -> open.contains(one.offset()))
                     .toList();
             long end = step.next();
-            if (isReturn()) {
-                end = Math.min(end, returnLetters(messages));
+            if (isForLetters(request)) {
+                end = Math.min(end, resolveLetters(messages));
             } else {
                 resolveDead(messages);
             }
@@ -240,9 +253,17 @@ public final class DeadMessageResolver {
             return letters.size();
         }
 
-        /** Returns the offset below which all of the messages were handled. */
-        private long returnLetters(List<QueueRecord> messages) {
+        /** Publishes the letters if they are to be returned. Returns why some must stay in the queue, by their offsets. */
+        private Map<Long, Fault> copyOrCheck(List<Letter> letters) {
             DeadLetterSources sources = new DeadLetterSources(core, amqp, caller, request.getQueue(), deadlineNanos);
+            if (!isReturn(request)) {
+                return sources.checkDeadLettered(letters);
+            }
+            return request.getDryRun() ? sources.check(letters) : sources.publish(letters);
+        }
+
+        /** Returns the offset below which all of the messages were handled. */
+        private long resolveLetters(List<QueueRecord> messages) {
             List<Letter> letters = new ArrayList<>();
             long end;
             // The grant is not held during the publish, which may wait for a full disk.
@@ -256,24 +277,24 @@ public final class DeadMessageResolver {
                                         one.death().getQueue(), one.death().getReason()))
                                 .forEach(letters::add);
             }
-            int admitted = request.getDryRun() ? letters.size() : charge(letters);
+            int admitted = request.getDryRun() || !isReturn(request) ? letters.size() : charge(letters);
             if (admitted < letters.size()) {
                 end = letters.get(admitted).offset();
                 letters.subList(admitted, letters.size()).clear();
             }
             mayHaveWritten |= !request.getDryRun() && !letters.isEmpty();
-            Map<Long, Fault> problems = request.getDryRun() ? sources.check(letters) : sources.publish(letters);
-            List<QueueChange.Retired> stored = new ArrayList<>();
+            Map<Long, Fault> problems = copyOrCheck(letters);
+            List<QueueChange.Retired> resolved = new ArrayList<>();
             for (Letter one : letters) {
                 Fault problem = problems.get(one.offset());
                 outcomes.merge(Audit.Result.of("", problem), 1L, Long::sum);
                 tally.add(one.death().getQueue(), one.death().getReason(), problem == null ? "" : problem.message());
                 if (!request.getDryRun() && !problems.containsKey(one.offset())) {
-                    stored.add(new QueueChange.Retired(one.offset(), RecordFacts.NONE));
+                    resolved.add(new QueueChange.Retired(one.offset(), RecordFacts.NONE));
                 }
             }
-            if (!stored.isEmpty()) {
-                QueueChange removal = new QueueChange.Retire(stored, QueueChange.Cause.RETURNED_TO_SOURCE, false, "");
+            if (!resolved.isEmpty()) {
+                QueueChange removal = new QueueChange.Retire(resolved, QueueChange.Cause.RETURNED_TO_SOURCE, false, "");
                 var unused = Waiting.await(
                         core.dispatch().rewrite(scan.place(), queue.queue().id(), removal, deadlineNanos),
                         queue.queue().resource(),

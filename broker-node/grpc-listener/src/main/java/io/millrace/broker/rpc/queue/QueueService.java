@@ -293,7 +293,8 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
             if (request.getAction() == DeadMessageAction.DEAD_MESSAGE_ACTION_UNSPECIFIED
                     || request.getAction() == DeadMessageAction.UNRECOGNIZED) {
                 throw Faults.invalid(
-                        known.queue().resource(), "The action must be DEAD_REDRIVE, DEAD_DISCARD or DEAD_RETURN.");
+                        known.queue().resource(),
+                        "The action must be DEAD_REDRIVE, DEAD_DISCARD, DEAD_RETURN or DEAD_DISCARD_LETTERS.");
             }
             return routed().resolve(
                             known.topic(),

@@ -296,7 +296,7 @@ public sealed interface QueueChange {
         TIME_OVER(1, QueueRecord.State.EXPIRED),
         /** The queue exceeded its maximum length. */
         TOO_MANY(2, QueueRecord.State.DEAD),
-        /** The record was a dead letter, and its source queue has a copy. Needs formats 3. */
+        /** The record was a dead letter, and its source queue has a copy or a user discarded it. Needs formats 3. */
         RETURNED_TO_SOURCE(3, QueueRecord.State.DEAD);
 
         private final int number;
