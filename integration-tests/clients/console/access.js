@@ -3,7 +3,7 @@
 //   NODE_EXTRA_CA_CERTS=data/tls/ca.pem ADMIN_TOKEN_FILE=data/admin.token node access.js https://127.0.0.1:7071 /tmp/pictures
 
 import assert from 'node:assert/strict';
-import { act, buttonIn, call, fill, go, inspect, inspectAll, linkIn, logIn, onPage, row, withBrowser } from './support.js';
+import { act, base64, buttonIn, call, column, fill, go, inspect, inspectAll, linkIn, logIn, onPage, row, withBrowser } from './support.js';
 
 const PASSWORD = 'correct horse battery';
 
@@ -89,6 +89,15 @@ async function fewRights(page) {
   );
 }
 
+async function permittedSchemas(page) {
+  await go(page, '#/schemas');
+  assert.deepEqual(await column(page, 'Subject'), ['orders-value']);
+  await go(page, '#/topic/orders?open=0:0');
+  assert.deepEqual(await column(page, 'Value'), ['not decoded 0x 00 00 00 00 02 0e', '{"orders":7}']);
+  await linkIn(page, 'schema 1').click();
+  await page.locator('pre.source', { hasText: '{"name": "orders", "type": "long"}' }).waitFor();
+}
+
 async function revoke(page) {
   await enter(page, 'ann', '#/access/rules');
   await act(buttonIn(row(page, 'read'), 'Remove'), {
@@ -107,10 +116,15 @@ async function revoke(page) {
 
 await call('Access.CreateUser', { name: 'ann', password: PASSWORD, administrator: true });
 for (const name of ['orders', 'salaries']) await call('Admin.CreateTopic', { name, partitions: 1 });
+for (const name of ['orders', 'salaries']) {
+  const text = JSON.stringify({ type: 'record', name: 'Count', fields: [{ name, type: 'long' }] });
+  const { id } = await call('Schema.RegisterSchema', { subject: `${name}-value`, schema: { type: 'AVRO', text } });
+  await call('Produce.Publish', { topic: 'orders', records: [{ value: base64([0, 0, 0, 0, id, 14]) }] });
+}
 await call('Queue.CreateQueue', { queue: 'jobs', topic: 'salaries' });
 await call('Produce.Publish', { topic: 'salaries', records: [{}] });
 await call('Access.ChangeRules', { add: [{ subject: '*', operation: 'ACCESS_DESCRIBE', kind: 'ACCESS_QUEUE', name: 'jobs' }] });
 await withBrowser(async (browser) => {
-  await onPage(browser, 'desktop', grant, token, fewRights);
+  await onPage(browser, 'desktop', grant, token, fewRights, permittedSchemas);
   await onPage(browser, 'phone', revoke);
 });

@@ -2,9 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import { act, base, base64, buttonIn, call, fill, go, inspect, linkIn, row, settled, until } from './support.js';
-
-const column = (page, name) => page.locator(`main td[data-label="${name}"]`).allInnerTexts();
+import { act, base, base64, buttonIn, call, column, fill, go, inspect, linkIn, row, settled, until } from './support.js';
 
 async function keyboard(page) {
   await go(page, '#/');
@@ -102,7 +100,7 @@ async function workQueue(page) {
     confirm: 'jobs',
   });
   await awaitTotal('dead', 58);
-  await act(buttonIn(page, 'Redrive these'), { effect: 'Delivers 58 messages', command: /^millrace queue dead jobs --redrive --reason / });
+  await act(buttonIn(page, 'Redrive these'), { effect: 'Delivers 58 messages', command: /^millrace queue redrive jobs --exact-reason / });
   await awaitTotal('pending', 70);
 }
 

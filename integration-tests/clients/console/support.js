@@ -15,7 +15,7 @@ const axe = readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'u
 const token = process.env.ADMIN_TOKEN_FILE && readFileSync(process.env.ADMIN_TOKEN_FILE, 'utf8').match(/^token=(.*)/m)[1];
 
 export const DEVICES = {
-  desktop: { colorScheme: 'light', viewport: { width: 1280, height: 860 } },
+  desktop: { colorScheme: 'light', viewport: { width: 1366, height: 860 } },
   phone: { colorScheme: 'dark', viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true },
 };
 
@@ -107,6 +107,8 @@ export async function go(page, hash) {
 export const buttonIn = (scope, name) => scope.getByRole('button', { name, exact: true });
 export const linkIn = (scope, name) => scope.getByRole('link', { name, exact: true });
 export const row = (page, text) => page.locator('main tbody tr', { hasText: text });
+
+export const column = (page, name) => page.locator(`main td[data-label="${name}"]`).allInnerTexts();
 
 export async function fill(scope, fields) {
   for (const [label, value] of Object.entries(fields)) {

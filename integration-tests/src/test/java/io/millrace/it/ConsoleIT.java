@@ -34,6 +34,24 @@ final class ConsoleIT {
     }
 
     @Test
+    @Nightly
+    void showsSchemasAndDecodedRecords() throws Exception {
+        try (Network network = Network.of(1);
+                ForkedBroker broker = start(network, "broker", "schema-registry.port=0")) {
+            new ConsoleScript("schemas.js", url(broker)).in(network).run();
+        }
+    }
+
+    @Test
+    @Nightly
+    void searchesTopicsAndQueues() throws Exception {
+        try (Network network = Network.of(1);
+                ForkedBroker broker = start(network, "broker")) {
+            new ConsoleScript("search.js", url(broker)).in(network).run();
+        }
+    }
+
+    @Test
     void managesAccessAndNamesMissingRights() throws Exception {
         try (Network network = Network.of(1);
                 ForkedBroker broker = start(network, "broker", "security=on")) {

@@ -35,16 +35,18 @@ export const bytes = ifKnown((value) => {
 
 export const byteRate = ifKnown((value) => `${bytes(value)}/s`);
 
-/** A measured time in milliseconds. */
-export const duration = ifKnown((millis) => {
-  if (millis < 0) return '–';
+/** @param {number} millis */
+function inTwoUnits(millis) {
   if (millis > 0 && millis < 999.5) return `${threeDigits(millis)} ms`;
   const whole = Math.round(millis / 1000);
   if (whole < 60) return `${whole} s`;
   if (whole < 3600) return `${Math.floor(whole / 60)} min ${whole % 60} s`;
   if (whole < 86400) return `${Math.floor(whole / 3600)} h ${Math.floor((whole % 3600) / 60)} min`;
   return `${Math.floor(whole / 86400)} d ${Math.floor((whole % 86400) / 3600)} h`;
-});
+}
+
+/** A measured time in milliseconds. Its spaces do not break the line. */
+export const duration = ifKnown((millis) => (millis < 0 ? '–' : inTwoUnits(millis).replaceAll(' ', '\u00a0')));
 
 export const seconds = ifKnown((value) => duration(value * 1000));
 

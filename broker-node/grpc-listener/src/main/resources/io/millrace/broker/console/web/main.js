@@ -25,6 +25,8 @@ import { queuePage } from './pages/queue.js';
 import { queuesPage } from './pages/queues.js';
 import { quotasPage } from './pages/quotas.js';
 import { recordPage } from './pages/record-list.js';
+import { schemaPage } from './pages/schema.js';
+import { schemasPage } from './pages/schemas.js';
 import { topicPage } from './pages/topic.js';
 import { topicsPage } from './pages/topics.js';
 import { transactionsPage } from './pages/transactions.js';
@@ -39,6 +41,7 @@ const OBJECT_PAGES = new Map(
     group: groupPage,
     queue: queuePage,
     exchange: exchangePage,
+    schema: schemaPage,
     broker: brokerPage,
     mirror: mirrorPage,
   }),
@@ -50,6 +53,7 @@ const LIST_PAGES = new Map(
     groups: groupsPage,
     queues: queuesPage,
     exchanges: exchangesPage,
+    schemas: schemasPage,
     clients: clientsPage,
     transactions: transactionsPage,
     brokers: brokersPage,

@@ -89,6 +89,8 @@ interface StoredRecord {
   headers: Api.RecordHeader[];
   /** The full size of a truncated value. */
   valueBytes?: number;
+  decodedKey?: Api.DecodedData;
+  decodedValue?: Api.DecodedData;
   amqp?: Api.AmqpMessage;
   deaths?: Api.MessageDeath[];
 }

@@ -2,10 +2,11 @@
 import { guard } from './lit-html/directives/guard.js';
 import { keyed } from './lit-html/directives/keyed.js';
 import { live } from './lit-html/directives/live.js';
+import { ref } from './lit-html/directives/ref.js';
 import { repeat } from './lit-html/directives/repeat.js';
 import { nothing, render, html as template } from './lit-html/lit-html.js';
 
-export { guard, keyed, live, nothing, repeat };
+export { guard, keyed, live, nothing, ref, repeat };
 
 /** Control characters, and those that change the direction of the text after them. */
 const INVISIBLE = /[^\P{Cc}\t\r\n]|[\u202a-\u202e\u2066-\u2069]/gu;

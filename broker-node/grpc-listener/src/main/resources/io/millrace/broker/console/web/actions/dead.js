@@ -1,6 +1,6 @@
-// Redrives or discards dead messages, and returns dead letters to their source.
+// Redrives or discards dead messages, and returns or discards the dead letters of a dead-letter queue.
 import { ApiError } from '../api/client.js';
-import { command } from '../api/command.js';
+import { command, curl } from '../api/command.js';
 import { resolveDead } from '../api/queues.js';
 import { nextOffset, placeOf } from '../api/records.js';
 import { count, plural, some } from '../format.js';
@@ -9,7 +9,14 @@ import { html } from '../view.js';
 /** @typedef {{messages?: StoredRecord[], reason?: string, source?: string}} Selection without conditions: all */
 /** @typedef {keyof typeof VERBS} Resolution */
 
-const VERBS = { DEAD_REDRIVE: ['Redrive', 'Redrove'], DEAD_DISCARD: ['Discard', 'Discarded'], DEAD_RETURN: ['Return', 'Returned'] };
+const VERBS = {
+  DEAD_REDRIVE: ['Redrive', 'Redrove'],
+  DEAD_DISCARD: ['Discard', 'Discarded'],
+  DEAD_RETURN: ['Return', 'Returned'],
+  DEAD_DISCARD_LETTERS: ['Discard', 'Discarded'],
+};
+
+const COMMANDS = { DEAD_REDRIVE: 'queue redrive', DEAD_DISCARD: 'queue dead', DEAD_RETURN: 'queue return' };
 
 /** @param {{skipped: number, problems: Set<string>}} total */
 const skippedText = ({ skipped, problems }) =>
@@ -25,10 +32,11 @@ const skippedText = ({ skipped, problems }) =>
 export function resolveMessages(queue, action, { messages, reason, source }, scope = '') {
   const [verb, done] = VERBS[action];
   const isReturn = action === 'DEAD_RETURN';
-  const isDiscard = action === 'DEAD_DISCARD';
+  const isDiscard = action.startsWith('DEAD_DISCARD');
+  const isForLetters = isReturn || action === 'DEAD_DISCARD_LETTERS';
   return {
     label: [verb, scope, isReturn && 'to source'].filter(Boolean).join(' '),
-    rights: [[isReturn ? 'read' : 'alter', 'queue', queue]],
+    rights: [[isForLetters ? 'read' : 'alter', 'queue', queue]],
     danger: isDiscard,
     confirm: isDiscard ? queue : undefined,
     async plan() {
@@ -41,17 +49,17 @@ export function resolveMessages(queue, action, { messages, reason, source }, sco
         DEAD_REDRIVE: `Delivers ${amount} again, with the failure count reset.`,
         DEAD_DISCARD: `Removes ${amount} from ${queue}. The records stay in the topic until they expire.`,
         DEAD_RETURN: `Moves ${amount} from ${queue} to ${some([...expected.sources])}.`,
+        DEAD_DISCARD_LETTERS: `Removes ${amount} from ${queue}. Nothing returns to ${some([...expected.sources])}.`,
       };
       const flags = {
-        redrive: action === 'DEAD_REDRIVE',
         discard: isDiscard,
-        reason: reason === undefined ? [] : [reason],
+        'exact-reason': reason === undefined ? [] : [reason],
         source,
         range: messages?.map(placeOf),
       };
       return {
         effect: `${effects[action]}${messages ? '' : ' Those that arrive before you confirm are included.'}${skippedText(expected)}`,
-        command: command(isReturn ? 'queue return' : 'queue dead', [queue], flags),
+        command: action === 'DEAD_DISCARD_LETTERS' ? curl('Queue.ResolveDeadMessages', request) : command(COMMANDS[action], [queue], flags),
         async run(progress) {
           let resolved = 0;
           const total = await resolveDead(request, (soFar) => {

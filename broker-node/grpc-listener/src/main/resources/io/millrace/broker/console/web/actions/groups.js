@@ -80,8 +80,8 @@ export const skipRecord = (group, { topic, partition, position }) => ({
         `${group} skips 1 record, and continues at offset ${count(offset)}. The record stays in the topic.`,
         properties([
           ['Offset', count(record.offset)],
-          ['Key', html`<code>${preview(record.key)}</code>`],
-          ['Value', html`<code>${preview(record.value)}</code>`],
+          ['Key', html`<code>${preview(record.key, record.decodedKey)}</code>`],
+          ['Value', html`<code>${preview(record.value, record.decodedValue)}</code>`],
         ]),
       ],
       command: command('group reset', [group], { topic, partitions: partition, to: `offset:${offset}` }),

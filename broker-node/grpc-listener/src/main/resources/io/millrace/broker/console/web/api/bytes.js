@@ -2,11 +2,17 @@
 
 const CONTROL = /[^\P{Cc}\t\r\n]/u;
 const MAX_HEX_BYTES = 16384;
+const PREVIEW_LENGTH = 240;
+/** A UUID fits, also in quotes. */
+const KEY_PREVIEW_LENGTH = 38;
 const MAX_INDENT = 20;
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s"{}[\],:]+/g;
 
+/** @param {Uint8Array} raw */
+export const bytesToBase64 = (raw) => btoa(Array.from(raw, (byte) => String.fromCharCode(byte)).join(''));
+
 /** @param {string} text */
-export const toBase64 = (text) => btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''));
+export const toBase64 = (text) => bytesToBase64(new TextEncoder().encode(text));
 
 /** @param {string} base64 */
 function fromBase64(base64) {
@@ -27,16 +33,16 @@ export function toText(base64 = '', isTruncated = false) {
 }
 
 /** @param {Uint8Array} raw */
-const hex = (raw) => Array.from(raw, (byte) => byte.toString(16).padStart(2, '0')).join(' ');
+const hex = (raw, separator = ' ') => Array.from(raw, (byte) => byte.toString(16).padStart(2, '0')).join(separator);
 
-/** @param {string} base64 */
-export function hexDump(base64) {
+/** @type {(base64: string, lineBytes: number) => string} */
+export function hexDump(base64, lineBytes) {
   const raw = fromBase64(base64);
   const lines = [];
-  for (let at = 0; at < Math.min(raw.length, MAX_HEX_BYTES); at += 16) {
-    const line = raw.subarray(at, at + 16);
+  for (let at = 0; at < Math.min(raw.length, MAX_HEX_BYTES); at += lineBytes) {
+    const line = raw.subarray(at, at + lineBytes);
     const letters = Array.from(line, (byte) => (byte > 31 && byte < 127 ? String.fromCharCode(byte) : '·')).join('');
-    lines.push(`${at.toString(16).padStart(6, '0')}  ${hex(line).padEnd(47)}  ${letters}`);
+    lines.push(`${at.toString(16).padStart(4, '0')}  ${hex(line).padEnd(3 * lineBytes - 1)}  ${letters}`);
   }
   if (raw.length > MAX_HEX_BYTES) lines.push(`… ${raw.length - MAX_HEX_BYTES} more bytes`);
   return lines.join('\n');
@@ -45,13 +51,30 @@ export function hexDump(base64) {
 /**
  * Returns the beginning, on one line.
  * @param {string | undefined} base64
+ * @param {Api.DecodedData} [decoded]
  */
-export function preview(base64) {
+export function preview(base64, decoded) {
+  if (decoded?.json) return decoded.json.slice(0, PREVIEW_LENGTH) + (decoded.json.length > PREVIEW_LENGTH ? '…' : '');
   if (!base64) return base64 === undefined ? '–' : '(empty)';
-  const raw = fromBase64(base64.slice(0, 320));
-  const text = new TextDecoder().decode(raw, { stream: base64.length > 320 });
+  const raw = fromBase64(base64.slice(0, (PREVIEW_LENGTH / 3) * 4));
+  const isCut = byteLength(base64) > PREVIEW_LENGTH;
+  const text = new TextDecoder().decode(raw, { stream: isCut });
   if (CONTROL.test(text) || text.includes('\ufffd')) return `0x ${hex(raw.subarray(0, 24))}${raw.length > 24 ? ' …' : ''}`;
-  return text.replace(/\s+/g, ' ') + (base64.length > 320 ? '…' : '');
+  return text.replace(/\s+/g, ' ') + (isCut ? '…' : '');
+}
+
+/** @param {string} base64 */
+export const textOrHex = (base64) => toText(base64) ?? `0x${hex(fromBase64(base64), '')}`;
+
+/**
+ * Omits the middle of a long key, because neighboring keys often differ only at the end.
+ * @type {(record: {key?: string, decodedKey?: Api.DecodedData}) => string}
+ */
+export function keyPreview({ key, decodedKey }) {
+  if (!key) return preview(key);
+  const whole = byteLength(key) > PREVIEW_LENGTH ? preview(key, decodedKey) : decodedKey?.json || textOrHex(key);
+  const half = KEY_PREVIEW_LENGTH / 2;
+  return whole.length > KEY_PREVIEW_LENGTH ? `${whole.slice(0, half - 1)}…${whole.slice(-half)}` : whole;
 }
 
 /** Returns the tokens of a JSON object or array, or undefined. Numbers keep all their digits. */
@@ -78,19 +101,33 @@ export function indented(tokens) {
   });
 }
 
-/** @param {string} field a JSON pointer, or names with dots between them */
-export const toPointer = (field) => (field.startsWith('/') ? field : `/${field.replaceAll('.', '/')}`);
+/**
+ * Follows a path. With `joinsNames`, the names "log" and "level" also find the field "log.level".
+ * @type {(value: unknown, names: string[], joinsNames: boolean) => unknown}
+ */
+function valueAt(value, names, joinsNames) {
+  if (!names.length) return value;
+  if (!(value instanceof Object)) return undefined;
+  for (let used = 1; used <= (joinsNames ? names.length : 1); used++) {
+    const name = names.slice(0, used).join('.');
+    const found = Object.hasOwn(value, name) ? valueAt(Reflect.get(value, name), names.slice(used), joinsNames) : undefined;
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
 
-/** @type {(base64: string | undefined, pointer: string) => string | undefined} */
-export function jsonField(base64, pointer) {
+/**
+ * @param {StoredRecord} record
+ * @param {string} path a JSON pointer, or names with dots between them
+ * @returns {string | undefined}
+ */
+export function jsonField({ value, decodedValue }, path) {
   // Long numbers are parsed as strings, which keeps their digits.
-  const exact = jsonTokens(toText(base64))
+  const exact = jsonTokens(decodedValue?.json || toText(value))
     ?.map((token) => (/^-?[\d.]{16}/.test(token) ? `"${token}"` : token))
     .join('');
-  const found = pointer
-    .split('/')
-    .slice(1)
-    .map((name) => name.replaceAll('~1', '/').replaceAll('~0', '~'))
-    .reduce((value, name) => (value instanceof Object && Object.hasOwn(value, name) ? value[name] : undefined), exact && JSON.parse(exact));
+  const isPointer = path.startsWith('/');
+  const unescaped = (/** @type {string} */ name) => name.replaceAll('~1', '/').replaceAll('~0', '~');
+  const found = valueAt(exact && JSON.parse(exact), isPointer ? path.split('/').slice(1).map(unescaped) : path.split('.'), !isPointer);
   return typeof found === 'string' ? found : JSON.stringify(found);
 }

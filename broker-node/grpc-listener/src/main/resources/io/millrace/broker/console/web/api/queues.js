@@ -19,6 +19,12 @@ export async function describeQueue(name, options) {
   return { ...queues[0], topic: required(queue).topic, settings: required(queue?.settings), parked, partitionCount, effective };
 }
 
+/**
+ * Whether another queue has dead-lettered the message. One that was returned to its source keeps its history, but is no dead letter there.
+ * @type {(queue: string, message: {deaths: Api.MessageDeath[]}) => boolean}
+ */
+export const isDeadLetter = (queue, { deaths }) => deaths.length > 0 && deaths[0].queue !== queue;
+
 /** RabbitMQ 4 gives up a message after this many returns. */
 const MANY_DELIVERIES = 20;
 
@@ -29,6 +35,37 @@ const MANY_DELIVERIES = 20;
 export async function blockingMessage(queue, options) {
   const returned = await ifAllowed(call('Queue.BrowseQueue', { queue }, options));
   return returned?.messages.map(({ message }) => required(message)).find(({ attempt }) => attempt > MANY_DELIVERIES);
+}
+
+/** A search makes no further call after this time. */
+const SEARCH_MILLIS = 5000;
+
+/**
+ * Returns one page of messages. With a search, it calls again until the page is full, and adds up what was examined.
+ * @param {Api.Request<'Queue.BrowseQueue'> & {limit: number}} request
+ * @param {Options} options
+ */
+export async function browseQueue(request, options) {
+  const deadline = performance.now() + (request.search ? SEARCH_MILLIS : 0);
+  /** @type {Api.BrowsedMessage[]} */
+  const found = [];
+  const unparsed = { count: 0, reason: '' };
+  let examined = 0;
+  let { partition, fromOffset } = request;
+  do {
+    const page = await call('Queue.BrowseQueue', { ...request, partition, fromOffset, limit: request.limit - found.length }, options);
+    found.push(...page.messages);
+    examined += Number(request.search ? required(page.searched).count : 0);
+    unparsed.count += Number(page.searched?.unparsed?.count ?? 0);
+    unparsed.reason ||= page.searched?.unparsed?.reason ?? '';
+    [partition, fromOffset] = [page.nextPartition, page.nextOffset];
+  } while (fromOffset !== undefined && found.length < request.limit && performance.now() < deadline);
+  return {
+    messages: found.map((browsed) => ({ ...browsed, ...required(browsed.message) })),
+    remaining: fromOffset === undefined ? [] : [{ partition, from: fromOffset }],
+    examined,
+    unparsed,
+  };
 }
 
 /** @param {Options} options */

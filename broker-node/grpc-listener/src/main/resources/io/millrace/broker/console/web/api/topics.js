@@ -27,6 +27,8 @@ export const TOPIC_SETTINGS = {
   'min.compaction.lag.millis': { kafka: 'min.compaction.lag.ms', about: 'Minimum age of a record before it is compacted.' },
   'max.compaction.lag.millis': { kafka: 'max.compaction.lag.ms', about: 'Maximum time between two compactions.' },
   'delete.retention.millis': { kafka: 'delete.retention.ms', about: 'Minimum time for which compaction keeps a tombstone.' },
+  'schema.validation': { about: 'With id, refuses values without a schema ID of the subject TOPIC-value.', options: ['off', 'id'] },
+  'schemas.owner': { about: 'For the topic _schemas: with millrace, only the built-in registry changes it.', options: ['none', 'millrace'] },
   backup: { about: 'Uploads new records, if the cluster has an object store.', options: ['on', 'off'] },
   offload: { about: 'Lets backed-up records leave the disks. With off, they are recalled.', options: ['on', 'off'] },
   'local.retention.millis': { kafka: 'local.retention.ms', about: 'Age at which records are offloaded to the object store.' },

@@ -23,6 +23,7 @@ const SOURCES = [
   async () => (await call('Group.ListGroups', {})).groups.map(({ name }) => entry('group', name)),
   async () => (await call('Queue.ListQueues', {})).queues.map(({ queue }) => entry('queue', queue)),
   async () => (await call('Exchange.ListExchanges', {})).exchanges.filter(({ name }) => name).map(({ name }) => entry('exchange', name)),
+  async () => (await call('Schema.ListSubjects', {})).subjects.map(({ subject }) => entry('schema', subject)),
   async () => (await listClients({})).connections.map((client) => entry('client', clientName(client), clientHref(client.id))),
   async () => members(await call('Admin.DescribeCluster', {})).map(({ id }) => entry('broker', `Broker ${id}`, href(['broker', id]))),
   async () =>

@@ -10,6 +10,7 @@ const PATHS = {
   queues: 'M3 11l2-7h10l2 7v5H3zM3 11h4l1 2h4l1-2h4',
   exchanges: 'M2 10h5l4-5h6M7 10l4 5h6M15 3l2 2l-2 2M15 13l2 2l-2 2',
   policies: 'M3 6h14M3 14h14M7 3v6M13 11v6',
+  schemas: 'M7 3C3 3 7 10 3 10c4 0 0 7 4 7M13 3c4 0 0 7 4 7c-4 0 0 7-4 7',
   clients: 'M7 2v4M13 2v4M5 6h10v3a5 5 0 0 1-10 0zM10 14v4',
   transactions: 'M3 7h13M13 4l3 3l-3 3M17 14H4M7 11l-3 3l3 3',
   brokers: 'M3 3h14v6H3zM3 11h14v6H3zM6 6h1M6 14h1',

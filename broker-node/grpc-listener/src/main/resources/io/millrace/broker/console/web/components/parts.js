@@ -1,7 +1,7 @@
 // The small building blocks of pages.
 import { ApiError, hasCode } from '../api/client.js';
 import { href, link, path } from '../router.js';
-import { html, nothing, outlet, when } from '../view.js';
+import { html, nothing, outlet, ref, when } from '../view.js';
 
 /** @typedef {'good' | 'warn' | 'bad' | ''} Tone */
 
@@ -74,6 +74,20 @@ export const loaded = ({ value, error, stale }, content) => {
   return html`${when(error, problem)}<div class="stack" aria-busy=${stale}>${content(value)}</div>`;
 };
 
+/** @param {Element} [item] */
+const centerInRow = (item) =>
+  requestAnimationFrame(() => {
+    const { left = 0, width = 0 } = item?.getBoundingClientRect() ?? {};
+    item?.parentElement?.scrollBy({ left: left + (width - innerWidth) / 2 });
+  });
+
+/**
+ * On a phone, a row of these links scrolls sideways to the current one.
+ * @type {(target: string, isCurrent: boolean, content: Content) => Content}
+ */
+export const navigationLink = (target, isCurrent, content) =>
+  html`<a href=${target} aria-current=${isCurrent ? 'page' : nothing} ${isCurrent ? ref(centerInRow) : nothing}>${content}</a>`;
+
 /**
  * Returns a function that renders tabs, and runs the one that the address names. The default is the first.
  * @param {string[]} base the address of the page
@@ -87,9 +101,8 @@ export function tabs(base, signal) {
     const current = labels.find((label) => label.toLowerCase() === path()[base.length]) ?? labels[0];
     return html`
       <nav class="tabs" aria-label="Sections">
-        ${labels.map(
-          (label) => html`
-          <a href=${href([...base, label.toLowerCase()])} aria-current=${label === current ? 'page' : nothing}>${label} ${when(counts[label], (amount) => badge(amount, 'bad'))}</a>`,
+        ${labels.map((label) =>
+          navigationLink(href([...base, label.toLowerCase()]), label === current, html`${label} ${when(counts[label], (amount) => badge(amount, 'bad'))}`),
         )}
       </nav>
       ${show(current, (own) => pages[current](base[1], own))}`;

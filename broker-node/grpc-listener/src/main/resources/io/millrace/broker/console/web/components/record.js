@@ -1,18 +1,20 @@
 // The viewer of records and queue messages.
-import { byteLength, hexDump, indented, jsonTokens, preview, toText } from '../api/bytes.js';
+import { byteLength, hexDump, indented, jsonTokens, preview, textOrHex, toText } from '../api/bytes.js';
 import { fieldText, findField } from '../api/fields.js';
+import { isTruncated } from '../api/records.js';
 import { TIME_ZONE, bytes, count, preciseTime, time } from '../format.js';
 import { href, link, param, setParams } from '../router.js';
 import { guard, html, when } from '../view.js';
 import { copy } from './clipboard.js';
 import { icon } from './icons.js';
-import { notice, properties } from './parts.js';
+import { badge, notice, properties } from './parts.js';
 import { table } from './table.js';
 
 /** More tokens than this are shown without colors. */
 const MAX_COLORED_TOKENS = 5000;
 /** A longer key or header is shown in part. The download has all of it. */
 const MAX_PROPERTY_BYTES = 4096;
+const PHONE = matchMedia('(width <= 760px)');
 
 /** @param {string[]} tokens */
 function colored(tokens) {
@@ -24,22 +26,27 @@ function colored(tokens) {
   });
 }
 
-/** @type {(base64: string, isTruncated: boolean, wanted: string) => Content} */
-function payload(base64, isTruncated, wanted) {
-  const text = toText(base64, isTruncated);
+/** @param {Api.DecodedData} decoded */
+const schemaLink = ({ schemaId }) => link(['schema'], `schema ${schemaId}`, { id: schemaId });
+
+/** @type {(record: StoredRecord, wanted: string) => Content} */
+function payload({ value = '', valueBytes, decodedValue }, wanted) {
+  const text = decodedValue?.json || toText(value, !!valueBytes);
   const tokens = jsonTokens(text);
   const formats = [...(tokens ? ['JSON'] : []), ...(text === undefined ? [] : ['Text']), 'Hex'];
   const format = formats.includes(wanted) ? wanted : formats[0];
-  const plain = format === 'Hex' ? hexDump(base64) : text;
+  const plain = format === 'Hex' ? hexDump(value, PHONE.matches ? 8 : 16) : text;
+  const copied = format === 'Hex' && decodedValue ? undefined : text;
   return html`
     <div class="payload">
       <div class="heading">
-        <span class="caption">Value, ${isTruncated ? 'first ' : ''}${bytes(byteLength(base64))}</span>
+        <span class="caption">Value, ${valueBytes ? 'first ' : ''}${bytes(byteLength(value))}${when(decodedValue, (decoded) => [', ', schemaLink(decoded)])}</span>
         <div class="buttons">
           ${formats.map((each) => html`<button type="button" class="plain" aria-pressed=${each === format} @click=${() => setParams({ as: each })}>${each}</button>`)}
-          <button type="button" class="plain" @click=${() => copy(text ?? base64)}>${icon('copy')} Copy${text === undefined ? ' Base64' : ''}</button>
+          <button type="button" class="plain" @click=${() => copy(copied ?? value)}>${icon('copy')} Copy${copied === undefined ? ' Base64' : ''}</button>
         </div>
       </div>
+      ${when(decodedValue?.problem, (reason) => notice(`Not decoded. ${reason}`, 'warn'))}
       <pre tabindex="0" class=${format.toLowerCase()}>${tokens && format === 'JSON' ? colored(tokens) : plain}</pre>
     </div>`;
 }
@@ -48,7 +55,26 @@ function payload(base64, isTruncated, wanted) {
 const captioned = (title, content) => html`<div><div class="caption">${title}</div>${content}</div>`;
 
 /** @param {string | undefined} base64 */
-const whole = (base64) => html`<code>${(byteLength(base64) <= MAX_PROPERTY_BYTES && toText(base64)) || preview(base64)}</code>`;
+const whole = (base64) => html`<code>${base64 && byteLength(base64) <= MAX_PROPERTY_BYTES ? textOrHex(base64) : preview(base64)}</code>`;
+
+/** @param {StoredRecord} record */
+function keyView({ key, decodedKey }) {
+  if (!decodedKey) return whole(key);
+  const { json, problem } = decodedKey;
+  if (!json) return html`${whole(key)}<br><small>Not decoded. ${problem}</small>`;
+  return html`<code>${json.length <= MAX_PROPERTY_BYTES ? json : preview(key, decodedKey)}</code><br><small>${schemaLink(decodedKey)}</small>`;
+}
+
+/** @type {Column<StoredRecord>} */
+export const VALUE_COLUMN = {
+  name: 'Value',
+  value: ({ value, decodedValue }) => preview(value, decodedValue),
+  cell: ({ value, decodedValue }) => [
+    when(decodedValue?.problem, () => [badge('not decoded', 'warn'), ' ']),
+    value === undefined ? '(tombstone)' : preview(value, decodedValue),
+  ],
+  style: 'data rest',
+};
 
 /** @param {Api.TableField[]} fields */
 const fieldPairs = (fields) =>
@@ -90,7 +116,7 @@ export const deathReason = (reason) => AMQP_REASONS.get(reason) ?? reason;
 
 /** @type {(topic: string, record: StoredRecord, buttons?: Content) => Content} */
 export function recordViewer(topic, record, buttons) {
-  const { amqp, deaths = [], value, valueBytes } = record;
+  const { amqp, deaths = [], value, valueBytes, decodedValue } = record;
   const page = ['record', topic, record.partition, record.offset];
   const amqpHeaders = (findField(amqp?.properties, 'headers')?.table?.fields ?? []).filter(
     ({ name }) => !deaths.length || !/^x-(first-|last-)?death/.test(name),
@@ -99,14 +125,14 @@ export function recordViewer(topic, record, buttons) {
   return html`
     <div class="stack">
       ${when(deaths.length, () => deathTable(deaths))}
-      ${when(valueBytes, () => notice(html`This is the beginning of a value of ${bytes(valueBytes)}. ${link(page, 'Open the whole record')}`))}
-      <div class="columns">
-        ${value ? guard([value, param('as')], () => payload(value, !!valueBytes, param('as'))) : captioned('Value', notice(value === '' ? 'Empty.' : 'None: this record is a tombstone.'))}
+      ${when(isTruncated(record), () => notice(html`This is the beginning of ${valueBytes ? `a value of ${bytes(valueBytes)}` : 'the decoded record'}. ${link(page, 'Open the whole record')}`))}
+      <div class="record">
+        ${value ? guard([value, decodedValue?.problem, param('as')], () => payload(record, param('as'))) : captioned('Value', notice(value === '' ? 'Empty.' : 'None: this record is a tombstone.'))}
         <div class="stack">
           ${captioned(
             'Properties',
             properties([
-              ['Key', record.key && whole(record.key)],
+              ['Key', record.key && keyView(record)],
               ['Position', link(page, `partition ${record.partition}, offset ${record.offset}`)],
               ['Time', `${preciseTime(record.timestampMillis)} ${TIME_ZONE}`],
               ['Exchange', amqp && exchangeLink(amqp.exchange)],

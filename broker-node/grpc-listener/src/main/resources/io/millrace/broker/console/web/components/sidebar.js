@@ -4,9 +4,10 @@ import { poll } from '../api/poll.js';
 import { session } from '../api/session.js';
 import { TIME_ZONE } from '../format.js';
 import { href, path } from '../router.js';
-import { focus, html, inputOf, nothing, when } from '../view.js';
+import { focus, html, inputOf, when } from '../view.js';
 import { openFinder } from './finder.js';
 import { icon } from './icons.js';
+import { navigationLink } from './parts.js';
 import { toast } from './toast.js';
 
 /** @type {[string, import('./icons.js').Icon][]} */
@@ -16,6 +17,7 @@ const LISTS = [
   ['Groups', 'groups'],
   ['Queues', 'queues'],
   ['Exchanges', 'exchanges'],
+  ['Schemas', 'schemas'],
   ['Policies', 'policies'],
   ['Clients', 'clients'],
   ['Transactions', 'transactions'],
@@ -73,7 +75,7 @@ export function sidebar(signal) {
       ${when(namespaces.value, namespaceMenu)}
       <button type="button" class="find" aria-label="Find" aria-keyshortcuts="Control+K" @click=${find}>${icon('search')}<span>Find</span></button>
       <nav aria-label="Pages">
-        ${LISTS.map(([name, list]) => html`<a href=${hrefOf(list)} aria-current=${list === currentList() ? 'page' : nothing}>${icon(list)}${name}</a>`)}
+        ${LISTS.map(([name, list]) => navigationLink(hrefOf(list), list === currentList(), [icon(list), name]))}
       </nav>
     </header>`;
 }

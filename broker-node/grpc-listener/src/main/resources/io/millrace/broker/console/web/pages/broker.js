@@ -20,7 +20,8 @@ const CHARTS = [
   ['Writes', 'broker.appended.bytes.per.second', byteRate],
   ['Reads', 'broker.read.bytes.per.second', byteRate],
   ['fsync p99', 'broker.force.p99.seconds', seconds],
-  ['CPU', 'machine.cpu.part', percent],
+  ['Broker CPU', 'broker.cpu.part', percent],
+  ['Machine CPU', 'machine.cpu.part', percent],
   ['Disk free', 'disk.usable.bytes', bytes],
   ['Heap', 'broker.heap.bytes', bytes],
 ];

@@ -14,7 +14,7 @@ import { html, outlet, when } from '../view.js';
 import { balancing } from './balancing.js';
 import { clusterFindings } from './health.js';
 
-const METRICS = ['machine.cpu.part', 'disk.usable.bytes', 'broker.force.p99.seconds', 'broker.appended.bytes.per.second', 'disk.full'];
+const METRICS = ['broker.cpu.part', 'disk.usable.bytes', 'broker.force.p99.seconds', 'broker.appended.bytes.per.second', 'disk.full'];
 
 /** @param {number} id */
 export const leaderLink = (id) => (id < 0 ? badge('none', 'bad') : link(['broker', id], `Broker ${id}`));
@@ -119,7 +119,7 @@ function brokerTable(cluster, histories) {
         hasMetrics && numeric('Disk free', (row) => row.metrics.last('disk.usable.bytes'), bytes),
         hasMetrics && numeric('Writes', (row) => row.metrics.last('broker.appended.bytes.per.second'), byteRate),
         hasMetrics && numeric('fsync p99', (row) => row.metrics.last('broker.force.p99.seconds'), seconds),
-        hasMetrics && numeric('CPU', (row) => row.metrics.last('machine.cpu.part'), percent),
+        hasMetrics && numeric('Broker CPU', (row) => row.metrics.last('broker.cpu.part'), percent),
       ],
     },
   );

@@ -27,6 +27,7 @@ const PROTOCOLS = [
       `${secured ? `amqps://${encodeURIComponent(session.user)}:PASSWORD@` : 'amqp://'}${at}` +
       (session.namespace === 'default' ? '' : `/${encodeURIComponent(session.namespace)}`),
   ],
+  ['schema-registry', 'Schemas', (at, secured) => `schema.registry.url=${secured ? 'https' : 'http'}://${at}`],
 ];
 
 /** @type {(signal: AbortSignal) => View} */

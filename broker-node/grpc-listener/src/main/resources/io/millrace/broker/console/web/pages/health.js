@@ -3,7 +3,7 @@ import { entityName, isRate } from '../actions/quotas.js';
 import { call } from '../api/client.js';
 import { readMetrics } from '../api/cluster.js';
 import { listGroups } from '../api/groups.js';
-import { listQueues } from '../api/queues.js';
+import { isDeadLetter, listQueues } from '../api/queues.js';
 import { hasRight, session } from '../api/session.js';
 import { capitalized, duration, percent, plural, words } from '../format.js';
 import { href } from '../router.js';
@@ -106,8 +106,8 @@ function queueFindings({ name, statistics, paused }, hasDeadLetters, metrics) {
     ...report(
       hasDeadLetters,
       tab('ready'),
-      `Queue ${name} holds ${plural(ready, 'dead letter')}.`,
-      'Read why they failed, then return them to their source.',
+      `Dead-letter queue ${name} has ${plural(ready, 'ready message')}.`,
+      'Read why they failed, then return them to their source or discard them.',
     ),
     ...report(
       ready && !hasDeadLetters && (paused || !statistics.consumers),
@@ -164,7 +164,7 @@ async function deadLetterQueues(queues, options) {
             { queue: name, view: 'VIEW_READY', allPartitions: true, limit: 1, withContent: true, maxValueBytes: 0 },
             options,
           )
-        ).messages[0]?.deaths.length,
+        ).messages.some((message) => isDeadLetter(name, message)),
     ),
   );
   return results.flatMap((result, index) => (result.status === 'fulfilled' && result.value ? [candidates[index].name] : []));
@@ -188,6 +188,7 @@ export async function loadApplications(options) {
   return {
     groups,
     queues,
+    withDeadLetters,
     quotas: quotas.filter(({ type, name }) => name === (type === 'USER' ? session.user : session.namespace)),
     findings: (/** @type {Set<string>} */ mirrors) => [
       ...report(

@@ -1,23 +1,30 @@
 // The messages of a queue in one state. Browsing takes no lease and changes no order.
 import { resolveMessages } from '../actions/dead.js';
-import { preview } from '../api/bytes.js';
-import { call, ifAllowed, required } from '../api/client.js';
+import { keyPreview } from '../api/bytes.js';
+import { call, ifAllowed } from '../api/client.js';
 import { clientHref } from '../api/clients.js';
+import { command } from '../api/command.js';
 import { poll } from '../api/poll.js';
+import { browseQueue, isDeadLetter } from '../api/queues.js';
 import { LISTED_VALUE_BYTES, formatRanges, parseRanges, placeOf } from '../api/records.js';
-import { hasRight } from '../api/session.js';
+import { hasRight, may } from '../api/session.js';
+import { snippet } from '../components/clipboard.js';
 import { button } from '../components/dialog.js';
+import { queryForm } from '../components/form.js';
+import { icon } from '../components/icons.js';
 import { loaded, problem } from '../components/parts.js';
-import { deathReason, recordViewer } from '../components/record.js';
+import { VALUE_COLUMN, deathReason, recordViewer } from '../components/record.js';
 import { PAGE_ROWS, actions, cursorButtons, numeric, table } from '../components/table.js';
-import { count, duration, microTime, time, words } from '../format.js';
+import { count, duration, microTime, plural, time, words } from '../format.js';
 import { link, param } from '../router.js';
 import { html, nothing, outlet, update, when } from '../view.js';
 import { deadLetterTarget } from './queue-settings.js';
+import { conditionFlags, conditionRequest, isSearch, keyFormatHint, queueSearchFields, unparsedNotice } from './record-query.js';
 
 /** @import { Queue } from '../api/queues.js' */
 /** @import { Resolution } from '../actions/dead.js' */
 /** @typedef {Api.BrowsedMessage & Api.QueueMessage} Message */
+/** @typedef {Awaited<ReturnType<typeof browse>>} Listing */
 
 /** @param {Message} message */
 const reasonOf = (message) =>
@@ -48,17 +55,19 @@ const STATE_COLUMNS = {
 /**
  * @param {string} queue
  * @param {Api.MessageView} view
+ * @param {Values} query
  * @param {import('../api/client.js').Options} options
  */
-async function browse(queue, view, options) {
+async function browse(queue, view, query, options) {
   const [at] = parseRanges(param('at'));
   const withContent = await hasRight(['read', 'queue', queue]);
-  const response = await call(
-    'Queue.BrowseQueue',
+  const page = await browseQueue(
     {
       queue,
       view,
       withContent,
+      decode: withContent,
+      search: isSearch(query) ? conditionRequest(query) : undefined,
       allPartitions: true,
       partition: at?.partition,
       fromOffset: at?.from,
@@ -67,13 +76,11 @@ async function browse(queue, view, options) {
     },
     options,
   );
-  const messages = response.messages.map((browsed) => ({ ...browsed, ...required(browsed.message) }));
-  const hasDeadLetters = view === 'VIEW_READY' && messages.some((message) => message.deaths.length);
+  const hasDeadLetters = view === 'VIEW_READY' && page.messages.some((message) => isDeadLetter(queue, message));
   /** @type {Resolution[]} */
-  const resolutions = view === 'VIEW_DEAD' && messages.length ? ['DEAD_REDRIVE', 'DEAD_DISCARD'] : [];
-  if (hasDeadLetters) resolutions.push('DEAD_RETURN');
-  const next = response.nextOffset === undefined ? '' : formatRanges([{ partition: response.nextPartition, from: response.nextOffset }]);
-  return { messages, withContent, hasDeadLetters, resolutions, next };
+  const resolutions = view === 'VIEW_DEAD' && page.messages.length ? ['DEAD_REDRIVE', 'DEAD_DISCARD'] : [];
+  if (hasDeadLetters) resolutions.push('DEAD_RETURN', 'DEAD_DISCARD_LETTERS');
+  return { ...page, view, withContent, hasDeadLetters, resolutions, next: formatRanges(page.remaining) };
 }
 
 /** @type {(queue: string, resolutions: Resolution[], signal: AbortSignal) => View} */
@@ -82,10 +89,11 @@ function byReason(queue, resolutions, signal) {
     ifAllowed(call('Queue.ResolveDeadMessages', { queue, action: resolutions[0], dryRun: true }, options)),
   );
   const isReturn = resolutions[0] === 'DEAD_RETURN';
+  const isDead = (/** @type {Api.DeadMessageGroup} */ { source }) => !isReturn || (source !== '' && source !== queue);
   return () => [
     when(counted.error, problem),
     when(counted.value, ({ groups, remaining }) =>
-      table(groups, {
+      table(groups.filter(isDead), {
         id: 'reasons',
         label: 'Dead messages by reason',
         columns: [
@@ -102,11 +110,11 @@ function byReason(queue, resolutions, signal) {
             (amount) => `${remaining.length ? 'at least ' : ''}${count(amount)}`,
           ),
           actions((group) =>
-            when(!group.problem, () =>
-              resolutions.map((action) =>
+            resolutions
+              .filter((action) => !group.problem || action === 'DEAD_DISCARD_LETTERS')
+              .map((action) =>
                 button(resolveMessages(queue, action, { reason: group.reason, source: isReturn ? group.source : undefined }, 'these')),
               ),
-            ),
           ),
         ],
       }),
@@ -125,15 +133,61 @@ const selectColumn = (selected) => ({
     }}>`,
 });
 
-/** @type {(view: Api.MessageView, queue: () => Queue) => Page} */
-export const messagesTab = (view, queue) => (name, signal) => {
+/** @param {Api.MessageView} view */
+const stateOf = (view) => words(view).replace('view ', '');
+
+/** @type {(queue: string, listing: Listing, messages: Message[] | undefined, scope?: string) => Content} */
+const resolveButtons = (queue, { resolutions }, messages, scope) =>
+  resolutions.map((action) => button(resolveMessages(queue, action, { messages }, scope)));
+
+/** @type {(queue: Queue, listing: Listing, selected: Set<string>, ifEmpty: Content) => Content} */
+function messageTable({ name, topic, partitionCount, nativeQueue }, listing, selected, ifEmpty) {
+  const { messages, view, withContent, hasDeadLetters, resolutions } = listing;
+  return table(messages, {
+    label: 'Messages',
+    key: placeOf,
+    empty: ifEmpty,
+    detail: withContent ? (message) => recordViewer(topic, message) : undefined,
+    columns: [
+      resolutions.length > 0 && selectColumn(selected),
+      partitionCount > 1 ? { name: 'Partition:offset', value: placeOf } : { name: 'Offset', value: (message) => message.offset },
+      withContent && {
+        name: nativeQueue ? 'Key' : 'Routing key',
+        value: (message) => message.amqp?.routingKey ?? keyPreview(message),
+        style: nativeQueue ? 'data key' : 'data',
+      },
+      ...(STATE_COLUMNS[view] ?? []),
+      hasDeadLetters && {
+        name: 'Reason',
+        value: (message) => (isDeadLetter(name, message) ? `${message.deaths[0].reason} in ${message.deaths[0].queue}` : ''),
+        style: 'prose',
+      },
+      withContent && VALUE_COLUMN,
+      resolutions.length > 0 &&
+        actions((message) => when(!hasDeadLetters || isDeadLetter(name, message), () => resolveButtons(name, listing, [message]))),
+    ],
+  });
+}
+
+/**
+ * Returns undefined if no listed message is selected.
+ * @type {(queue: string, listing: Listing, selected: Set<string>) => Content}
+ */
+function selectionButtons(queue, listing, selected) {
+  const chosen = listing.messages.filter((message) => selected.has(placeOf(message)));
+  return chosen.length ? resolveButtons(queue, listing, chosen, `${chosen.length} selected`) : undefined;
+}
+
+/** @type {(view: Api.MessageView, queue: () => Queue, signal: AbortSignal) => View} */
+function allMessages(view, queue, signal) {
+  const { name } = queue();
   /** @type {Set<string>} */
   const selected = new Set();
-  /** @type {Polled<Awaited<ReturnType<typeof browse>>>} */
+  /** @type {Polled<Listing>} */
   const page = poll(
     signal,
     5,
-    (options) => browse(name, view, options),
+    (options) => browse(name, view, {}, options),
     () => param('at'),
     () => page.value?.messages.some((message) => placeOf(message) === param('open')),
   );
@@ -141,44 +195,64 @@ export const messagesTab = (view, queue) => (name, signal) => {
   const target = view === 'VIEW_DEAD' ? deadLetterTarget(queue, signal) : () => nothing;
 
   return () =>
-    loaded(page, ({ messages, withContent, hasDeadLetters, resolutions, next }) => {
-      const chosen = messages.filter((message) => selected.has(placeOf(message)));
-      /** @type {(only: Message[] | undefined, scope?: string) => Content} */
-      const buttons = (only, scope) => resolutions.map((action) => button(resolveMessages(name, action, { messages: only }, scope)));
+    loaded(page, (listing) => {
+      const { messages, withContent, resolutions, next } = listing;
+      const isPartial = next || param('at');
       return html`
       ${showReasons(resolutions.join(), (own) => (resolutions.length ? byReason(name, resolutions, own) : () => nothing))}
       ${when(
-        messages.length || next || param('at'),
+        messages.length || isPartial,
         () => html`
         <div class="pager">
           <span>${withContent ? 'Browsing does not consume or reorder messages.' : `The content requires the read permission on queue ${name}.`}
             ${when(view === 'VIEW_DELAYED', () => 'The count of ready messages includes these.')}</span>
-          ${chosen.length ? buttons(chosen, `${chosen.length} selected`) : buttons(undefined, 'all')}
+          ${selectionButtons(name, listing, selected) ?? resolveButtons(name, listing, undefined, 'all')}
           ${cursorButtons(next, 'First page', 'Next')}
         </div>`,
       )}
-      ${table(messages, {
-        label: 'Messages',
-        key: placeOf,
-        empty: html`<p>No ${words(view).replace('view ', '')} messages${next || param('at') ? ' on this page' : ''}. ${target()}</p>`,
-        detail: withContent ? (message) => recordViewer(queue().topic, message) : undefined,
-        columns: [
-          resolutions.length > 0 && selectColumn(selected),
-          queue().partitionCount > 1 ? { name: 'Partition:offset', value: placeOf } : { name: 'Offset', value: (message) => message.offset },
-          withContent && {
-            name: queue().nativeQueue ? 'Key' : 'Routing key',
-            value: (message) => message.amqp?.routingKey ?? preview(message.key),
-            style: 'data',
-          },
-          ...(STATE_COLUMNS[view] ?? []),
-          hasDeadLetters && {
-            name: 'Reason',
-            value: ({ deaths: [death] }) => death && `${death.reason} in ${death.queue}`,
-            style: 'prose',
-          },
-          withContent && { name: 'Value', value: (message) => preview(message.value), style: 'data rest' },
-          resolutions.length > 0 && actions((message) => when(!hasDeadLetters || message.deaths.length, () => buttons([message]))),
-        ],
-      })}`;
+      ${messageTable(queue(), listing, selected, html`<p>No ${stateOf(view)} messages${isPartial ? ' on this page' : ''}. ${target()}</p>`)}`;
     });
+}
+
+/**
+ * The actions of a search apply only to the messages that it shows.
+ * @type {(view: Api.MessageView, queue: () => Queue, query: Values, signal: AbortSignal) => View}
+ */
+function matchingMessages(view, queue, query, signal) {
+  const { name } = queue();
+  const state = stateOf(view);
+  /** @type {Set<string>} */
+  const selected = new Set();
+  const page = poll(
+    signal,
+    0,
+    (options) => browse(name, view, query, options),
+    () => param('at'),
+  );
+  return () =>
+    loaded(page, (listing) => {
+      const { messages, examined, unparsed, next } = listing;
+      const noMatch = next || param('at') ? 'No match in these messages.' : `No ${state} message matches.`;
+      return html`
+      <div class="pager">
+        <span role="status">Found ${count(messages.length)} in ${plural(examined, `${state} message`)}. ${next ? 'More may follow.' : 'The search is complete.'}</span>
+        ${selectionButtons(name, listing, selected) ?? resolveButtons(name, listing, messages, `${messages.length} found`)}
+        ${cursorButtons(next, 'First page', 'Search further')}
+      </div>
+      ${unparsedNotice(unparsed, 'message')}
+      ${messageTable(queue(), listing, selected, noMatch + keyFormatHint(query))}
+      ${snippet('command', command('search', [], { queue: name, state, ...conditionFlags(query) }))}`;
+    });
+}
+
+/** @type {(view: Api.MessageView, queue: () => Queue) => Page} */
+export const messagesTab = (view, queue) => (name, signal) => {
+  const form = queryForm(queueSearchFields(queue().nativeQueue));
+  const show = outlet(signal);
+  return () => {
+    const query = form.submitted();
+    return html`
+      ${when(may(['read', 'queue', name]), () => form.view(html`<button>${icon('search')} Search</button>`, { at: '', open: '' }))}
+      ${show(JSON.stringify(query), (own) => (isSearch(query) ? matchingMessages(view, queue, query, own) : allMessages(view, queue, own)))}`;
+  };
 };

@@ -9,7 +9,7 @@ import { spark } from '../components/chart.js';
 import { button } from '../components/dialog.js';
 import { findingList } from '../components/findings.js';
 import { icon } from '../components/icons.js';
-import { empty, figures, loaded, section } from '../components/parts.js';
+import { badge, empty, figures, loaded, section } from '../components/parts.js';
 import { nameColumn, numeric, table } from '../components/table.js';
 import { byteRate, count, duration, percent, plural, rate, seconds } from '../format.js';
 import { link, param } from '../router.js';
@@ -32,7 +32,8 @@ const TILES = [
   ['Records in', 'records.per.second', rate],
   ['Bytes out', 'broker.read.bytes.per.second', byteRate],
   ['fsync p99', 'broker.force.p99.seconds', seconds],
-  ['CPU', 'machine.cpu.part', percent],
+  ['Broker CPU', 'broker.cpu.part', percent],
+  ['Machine CPU', 'machine.cpu.part', percent],
 ];
 
 /** @type {(cluster: Api.DescribeClusterResponse, findings: Finding[], isChecking: boolean) => Content} */
@@ -66,7 +67,7 @@ const largest = (rows, amount) =>
     .slice(0, TOP_ROWS);
 
 /** @param {import('./health.js').Applications} applications */
-const backlogs = ({ groups, queues }) => html`
+const backlogs = ({ groups, queues, withDeadLetters }) => html`
   <div class="columns">
     ${section(
       'Groups with most lag',
@@ -92,7 +93,13 @@ const backlogs = ({ groups, queues }) => html`
           id: 'queues',
           label: 'Longest queues',
           empty: queues.every((queue) => queue.statistics) ? 'No queue has messages.' : 'The counts of some queues are unknown.',
-          columns: [nameColumn('queue'), ...MESSAGE_COLUMNS],
+          columns: [
+            {
+              ...nameColumn('queue'),
+              cell: ({ name }) => html`${link(['queue', name])} ${when(withDeadLetters.includes(name), () => badge('dead letters', 'warn'))}`,
+            },
+            ...MESSAGE_COLUMNS,
+          ],
         },
       ),
     )}

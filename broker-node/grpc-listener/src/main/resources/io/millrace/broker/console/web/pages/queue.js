@@ -2,7 +2,7 @@
 import { disconnect } from '../actions/clients.js';
 import { publishMessage, publishRecord } from '../actions/publish.js';
 import { deleteQueue, parkKey, pauseOrResumeQueue, purgeQueue, rewindQueue, unparkKey } from '../actions/queues.js';
-import { preview } from '../api/bytes.js';
+import { keyPreview } from '../api/bytes.js';
 import { call, required } from '../api/client.js';
 import { clientAddress, clientHref, clientName, listClients } from '../api/clients.js';
 import { readMetrics } from '../api/cluster.js';
@@ -109,7 +109,7 @@ const parkedKeys = ({ name, parked }) =>
       label: 'Parked keys',
       key: (row) => row.key,
       columns: [
-        { name: 'Parked key', value: (row) => preview(row.key), style: 'data' },
+        { name: 'Parked key', value: keyPreview, style: 'data key' },
         { name: 'Reason', value: (row) => row.reason },
         numeric('Since', (row) => row.sinceMicros, microTime),
         actions((row) => button(unparkKey(name, row.key))),

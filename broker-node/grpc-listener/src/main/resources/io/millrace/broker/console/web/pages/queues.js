@@ -19,7 +19,8 @@ export const MESSAGE_COLUMNS = [
   numeric(
     'Dead',
     (queue) => queue.statistics?.dead,
-    (dead) => (dead ? badge(count(dead), 'bad') : count(dead)),
+    // A zero would mislead for a dead-letter queue, whose dead letters count as ready.
+    (dead) => (dead ? badge(count(dead), 'bad') : '–'),
   ),
 ];
 

@@ -1,12 +1,12 @@
 // Records as a table or a file, and the page of a single record.
 import { publishRecord } from '../actions/publish.js';
-import { jsonField, preview, toPointer, toText } from '../api/bytes.js';
+import { jsonField, keyPreview, toText } from '../api/bytes.js';
 import { poll } from '../api/poll.js';
-import { placeOf, readRecord } from '../api/records.js';
+import { isTruncated, placeOf, readRecord } from '../api/records.js';
 import { download } from '../components/clipboard.js';
 import { button } from '../components/dialog.js';
 import { heading, loaded } from '../components/parts.js';
-import { recordViewer } from '../components/record.js';
+import { VALUE_COLUMN, recordViewer } from '../components/record.js';
 import { numeric, table } from '../components/table.js';
 import { toast } from '../components/toast.js';
 import { count, preciseTime } from '../format.js';
@@ -20,22 +20,29 @@ function exported(name, base64) {
   return text === undefined ? { [`${name}Base64`]: base64 } : { [name]: text };
 }
 
+/**
+ * The JSON is copied as text, because parsing it would round long numbers.
+ * @type {(name: string, decoded: Api.DecodedData | undefined) => string}
+ */
+const decodedMember = (name, decoded) => (decoded?.json ? `,"${name}":${decoded.json.replace(/[\r\n]/g, '')}` : '');
+
+/** @param {StoredRecord} record */
+function exportedLine({ partition, offset, timestampMillis, key, value, headers, decodedKey, decodedValue }) {
+  const stored = JSON.stringify({
+    partition,
+    offset: Number(offset),
+    timestamp: Number(timestampMillis),
+    ...exported('key', key),
+    ...exported('value', value),
+    headers: headers.map((header) => ({ key: header.key, ...exported('value', header.value) })),
+  });
+  return `${stored.slice(0, -1)}${decodedMember('decodedKey', decodedKey)}${decodedMember('decodedValue', decodedValue)}}\n`;
+}
+
 /** @type {(topic: string, records: StoredRecord[]) => Promise<void>} */
 async function downloadRecords(topic, records) {
   const lines = [];
-  for (const listed of records) {
-    const { partition, offset, timestampMillis, key, value, headers } = listed.valueBytes ? await readRecord(topic, listed) : listed;
-    lines.push(
-      `${JSON.stringify({
-        partition,
-        offset: Number(offset),
-        timestamp: Number(timestampMillis),
-        ...exported('key', key),
-        ...exported('value', value),
-        headers: headers.map((header) => ({ key: header.key, ...exported('value', header.value) })),
-      })}\n`,
-    );
-  }
+  for (const listed of records) lines.push(exportedLine(isTruncated(listed) ? await readRecord(topic, listed) : listed));
   download(`${topic}.ndjson`, lines.join(''));
 }
 
@@ -66,13 +73,13 @@ export const recordTable = (topic, records, ifEmpty) =>
       numeric('Time', (record) => record.timestampMillis, preciseTime, 'left'),
       numeric('Partition', (record) => record.partition, count, 'minor'),
       numeric('Offset', (record) => record.offset),
-      { name: 'Key', value: (record) => preview(record.key), style: 'data' },
+      { name: 'Key', value: keyPreview, style: 'data key' },
       ...param('columns')
         .split(',')
         .map((name) => name.trim())
         .filter(Boolean)
-        .map((name) => ({ name, value: (/** @type {StoredRecord} */ record) => jsonField(record.value, toPointer(name)), style: 'data' })),
-      { name: 'Value', value: (record) => (record.value === undefined ? '(tombstone)' : preview(record.value)), style: 'data rest' },
+        .map((name) => ({ name, value: (/** @type {StoredRecord} */ record) => jsonField(record, name), style: 'data' })),
+      VALUE_COLUMN,
     ],
   });
 

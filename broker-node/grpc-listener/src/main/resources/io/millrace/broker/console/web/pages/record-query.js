@@ -1,24 +1,44 @@
-// The search form of a topic, and the request and command that it stands for.
+// The search forms of topics and queues, and their requests and commands.
 import { toBase64 } from '../api/bytes.js';
 import { command } from '../api/command.js';
+import { KEY_FORMATS, encodeKey } from '../api/keys.js';
 import { LISTED_VALUE_BYTES, PAGE_RECORDS } from '../api/records.js';
 import { describeTopic } from '../api/topics.js';
-import { TIME_ZONE } from '../format.js';
+import { notice } from '../components/parts.js';
+import { TIME_ZONE, plural } from '../format.js';
+import { when } from '../view.js';
 
 /** @type {Field[]} */
-export const SEARCH_FIELDS = [
+const KEY_FIELDS = [
   { name: 'key', label: 'Key', placeholder: 'equals' },
+  { name: 'format', label: 'Key format', options: KEY_FORMATS, when: ({ key, more }) => key || more },
+];
+
+/** @type {Field[]} */
+const CONTENT_FIELDS = [
   { name: 'text', label: 'Text', placeholder: 'contains' },
   { name: 'header', label: 'Header', placeholder: 'name=value', when: ({ more }) => more },
   { name: 'field', label: 'JSON field', placeholder: 'customer.id=17', when: ({ more }) => more },
+];
+
+/** @type {Field} */
+const MORE_OPTIONS = { name: 'more', label: 'More options', type: 'checkbox' };
+
+/** @param {boolean} hasKeys */
+export const queueSearchFields = (hasKeys) => [...(hasKeys ? KEY_FIELDS : []), ...CONTENT_FIELDS, MORE_OPTIONS];
+
+/** @type {Field[]} */
+export const SEARCH_FIELDS = [
+  ...KEY_FIELDS,
+  ...CONTENT_FIELDS,
   { name: 'columns', label: 'JSON columns', placeholder: 'total, customer.id', when: ({ more }) => more },
   { name: 'partition', label: 'Partition', type: 'number', placeholder: 'all', when: ({ more }) => more },
   {
     name: 'range',
     label: 'Range',
     options: [
-      ['', 'All records'],
-      ['start', 'From the start'],
+      ['', 'All, newest first'],
+      ['start', 'All, oldest first'],
       ['time', 'By time'],
       ['offset', 'By offset'],
     ],
@@ -27,28 +47,62 @@ export const SEARCH_FIELDS = [
   { name: 'until', label: 'Until', type: 'datetime-local', when: ({ range }) => range === 'time' },
   { name: 'from', label: 'From offset', type: 'number', when: ({ range }) => range === 'offset' },
   { name: 'to', label: 'Before offset', type: 'number', when: ({ range }) => range === 'offset' },
+  { name: 'newest', label: 'Newest first', type: 'checkbox', when: ({ range }) => range === 'time' || range === 'offset' },
   { name: 'placed', label: 'Only the partition of the key', type: 'checkbox', when: ({ more, key }) => more && key },
-  { name: 'more', label: 'More options', type: 'checkbox' },
+  MORE_OPTIONS,
 ];
 
 /** @param {Values} values */
 export const isSearch = ({ key, text, header, field, range }) => !!(key || text || header || field || range);
 
-/** @type {(condition: string) => [name: string, value?: string][]} */
+/**
+ * Splits NAME=VALUE. As on the command line, the value keeps its spaces unless there is also one before the equals sign.
+ * @type {(condition: string) => [name: string, value?: string][]}
+ */
 function conditions(condition) {
+  if (!condition.trim()) return [];
   const [name, value] = condition.split(/=(.*)/s);
-  return condition ? [[name.trim(), value]] : [];
+  return [value === undefined ? [name.trim()] : [name.trim(), /\s$/.test(name) ? value.trim() : value]];
 }
 
-/** @type {(topic: string, values: Values) => Api.Request<'Fetch.Search'>} */
-export const filterRequest = (topic, { key, placed, text, header, field }) => ({
-  topic,
-  key: toBase64(key) || undefined,
-  keyPartitionOnly: !!placed,
+/** @type {(values: Values) => Api.Request<'Fetch.Search'>} */
+export const conditionRequest = ({ key, format, text, header, field }) => ({
+  key: key ? encodeKey(key, format) : undefined,
   text,
   ignoreCase: !!text,
   headers: conditions(header).map(([name, value]) => ({ key: name, values: value === undefined ? [] : [toBase64(value)] })),
   fields: conditions(field).map(([name, value]) => ({ path: name, value })),
+});
+
+/** @param {Values} values */
+export const conditionFlags = ({ key, format, text, header, field }) => ({
+  key: key && format ? key.replace(/\s/g, '') : key,
+  'key-format': key && format,
+  text,
+  header: conditions(header).map((parts) => parts.join('=')),
+  field: conditions(field).map((parts) => parts.join('=')),
+  'ignore-case': !!text,
+});
+
+/**
+ * Completes the message that nothing matches, if the user may have meant a binary key.
+ * @param {Values} values
+ */
+export const keyFormatHint = ({ key = '', format }) =>
+  !format && /^(-?\d+$|0x)/i.test(key) ? ' The key was compared as text. For a binary key, select its format.' : '';
+
+/** @type {(unparsed: {count: string | number, reason: string} | undefined, noun: string) => Content} */
+export const unparsedNotice = (unparsed, noun) =>
+  when(Number(unparsed?.count), (amount) =>
+    notice(`${plural(amount, noun)} could not be parsed or decoded, so the search may have missed a match. ${unparsed?.reason}`, 'warn'),
+  );
+
+/** @type {(topic: string, values: Values) => Api.Request<'Fetch.Search'>} */
+export const filterRequest = (topic, values) => ({
+  ...conditionRequest(values),
+  topic,
+  keyPartitionOnly: !!values.placed,
+  decode: true,
   maxValueBytes: LISTED_VALUE_BYTES,
   limit: PAGE_RECORDS,
 });
@@ -59,7 +113,8 @@ export const filterRequest = (topic, { key, placed, text, header, field }) => ({
  * @param {import('../api/client.js').Options} options
  */
 export async function searchOf(topic, values, options) {
-  const { key, text, header, field, partition, from, to } = values;
+  const { partition, from, to } = values;
+  const newestFirst = !values.range || !!values.newest;
   const partitionCount =
     !partition && (from || to) ? (await describeTopic({ name: topic, withoutBounds: true, maxPartitions: 1 }, options)).partitionCount : 0;
   const ranges = (partition ? [Number(partition)] : [...Array(partitionCount).keys()]).map((each) => ({
@@ -69,13 +124,10 @@ export async function searchOf(topic, values, options) {
   }));
   const [since, until] = [values.since, values.until].map((local) => (local ? new Date(local) : undefined));
   return {
-    request: { ...filterRequest(topic, values), ranges, fromMillis: since?.getTime(), toMillis: until?.getTime() },
+    request: { ...filterRequest(topic, values), ranges, newestFirst, fromMillis: since?.getTime(), toMillis: until?.getTime() },
     line: command('search', [topic], {
-      key,
-      text,
-      header,
-      field,
-      'ignore-case': !!text,
+      ...conditionFlags(values),
+      'newest-first': newestFirst,
       'key-partition-only': !!values.placed,
       since: since?.toISOString(),
       until: until?.toISOString(),

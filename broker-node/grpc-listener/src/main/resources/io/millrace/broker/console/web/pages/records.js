@@ -12,7 +12,7 @@ import { bytes, count, plural } from '../format.js';
 import { param, setParams } from '../router.js';
 import { html, outlet, update, when } from '../view.js';
 import { downloadButton, recordTable } from './record-list.js';
-import { SEARCH_FIELDS, filterRequest, isSearch, searchOf } from './record-query.js';
+import { SEARCH_FIELDS, filterRequest, isSearch, keyFormatHint, searchOf, unparsedNotice } from './record-query.js';
 
 /** @typedef {(topic: string, values: Values, signal: AbortSignal) => View} Mode */
 
@@ -110,7 +110,8 @@ function search(topic, values, signal) {
         }
       </div>
       ${when(result.error, problem)}
-      ${when(records.length || !result.error, () => recordTable(topic, records, running ? 'Searching…' : noMatch))}
+      ${unparsedNotice(last?.unparsed, 'record')}
+      ${when(records.length || !result.error, () => recordTable(topic, records, running ? 'Searching…' : noMatch + keyFormatHint(values)))}
       ${when(line, (text) => snippet('command', text))}`;
   };
 }
@@ -122,6 +123,7 @@ function tail(topic, values, signal) {
   /** @type {Api.PartitionRange[]} */
   let ranges = [];
   let hasGaps = false;
+  let unparsed = { count: 0, reason: '' };
   const isPaused = () => param('live') === 'paused' || !!param('open');
 
   const following = poll(
@@ -137,9 +139,11 @@ function tail(topic, values, signal) {
           ranges = [{ partition, from: end.offset }];
         }
         const request = { ...filterRequest(topic, values), ranges, follow: true, limit: TAIL_RECORDS, maxMillis: TAIL_CALL_MILLIS };
+        const unparsedBefore = unparsed.count;
         for await (const response of stream('Fetch.Search', request, options)) {
           records = [...response.records.toReversed(), ...records].slice(0, TAIL_RECORDS);
           ranges = response.remaining;
+          if (response.unparsed?.reason) unparsed = { ...response.unparsed, count: unparsedBefore + Number(response.unparsed.count) };
           following.error = undefined;
           update();
           if (response.end === 'SEARCH_MATCH_LIMIT') {
@@ -164,6 +168,7 @@ function tail(topic, values, signal) {
       <button type="button" @click=${() => setParams({ live: isPaused() ? 'on' : 'paused', open: '' })}>${isPaused() ? 'Resume' : 'Pause'}</button>
     </div>
     ${when(following.error, problem)}
+    ${unparsedNotice(unparsed, 'record')}
     ${recordTable(topic, records, 'Waiting for records…')}`;
 }
 
