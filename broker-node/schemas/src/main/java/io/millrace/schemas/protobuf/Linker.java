@@ -31,7 +31,7 @@ final class Linker {
     static final int MAX_FIELD_NUMBER = (1 << 29) - 1;
     static final String NO_GROUPS = "%s uses a group, which is not supported. Use a message field";
 
-    /** Each declaration stores the names of all its scopes, so long names would multiply the memory of a schema. */
+    /** Each declaration stores the names of all its scopes. Without this limit, they could multiply the memory of a schema. */
     private static final int MAX_NAME_LENGTH = 512;
 
     private final Map<String, FileDescriptor> files = new HashMap<>();
