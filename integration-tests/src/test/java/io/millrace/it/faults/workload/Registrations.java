@@ -22,12 +22,14 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
  * Twenty writers register schemas at random brokers, four at the same moment. No ID or version gets two schemas, and no
@@ -42,6 +44,7 @@ public final class Registrations extends Activity {
     private static final Set<Status.Code> REFUSALS = Set.of(Status.Code.NOT_FOUND, Status.Code.INVALID_ARGUMENT);
 
     private final Map<Integer, Acknowledged> byId = new ConcurrentHashMap<>();
+    private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final AtomicInteger numbers = new AtomicInteger();
 
     private record Acknowledged(String subject, int version, String text) {}
@@ -57,20 +60,29 @@ public final class Registrations extends Activity {
 
     @Override
     public void start() {
-        List<ManagedChannel> brokers = testbed.addresses().stream()
-                .map(testbed.cluster().credentials()::grpcChannel)
-                .toList();
-        brokers.forEach(channel -> own((AutoCloseable) channel::shutdownNow));
+        for (String address : testbed.addresses()) {
+            ManagedChannel channel = testbed.cluster().credentials().grpcChannel(address);
+            channels.put(address, channel);
+            own((AutoCloseable) channel::shutdownNow);
+        }
         for (int writer = 0; writer < WRITERS; writer++) {
             int turn = writer % TURNS;
             startWriter(running -> {
                 while (running.getAsBoolean()) {
                     if (awaitNextTurn() == turn) {
-                        register(brokers, numbers.incrementAndGet());
+                        register(numbers.incrementAndGet());
                     }
                 }
             });
         }
+    }
+
+    /** Returns the channels to the current addresses of the brokers, including the one that may join later. */
+    private List<ManagedChannel> brokers() {
+        return IntStream.rangeClosed(1, testbed.cluster().capacity())
+                .mapToObj(id ->
+                        Objects.requireNonNull(channels.get(testbed.cluster().bootstrap(id))))
+                .toList();
     }
 
     private static int awaitNextTurn() {
@@ -80,7 +92,7 @@ public final class Registrations extends Activity {
     }
 
     /** Retries until the schema is acknowledged, so that no abandoned request can change the topic during the final checks. */
-    private void register(List<ManagedChannel> brokers, int number) {
+    private void register(int number) {
         String subject = round.name(number % 2 + "-value");
         String text = NumberedSchemas.text(number);
         RegisterSchemaRequest request = RegisterSchemaRequest.newBuilder()
@@ -89,8 +101,8 @@ public final class Registrations extends Activity {
                 .build();
         RegisterSchemaResponse response = Waits.eventually("a registration")
                 .atMost(Waits.RECOVERY.multipliedBy(2))
-                .pollInterval(Duration.ofSeconds(2))
-                .until(() -> call(oneOf(brokers), stub -> stub.registerSchema(request)), Optional::isPresent)
+                .pollInterval(Duration.ofSeconds(1))
+                .until(() -> call(oneOf(brokers()), stub -> stub.registerSchema(request)), Optional::isPresent)
                 .orElseThrow();
         assertThat(byId.put(response.getId(), new Acknowledged(subject, response.getVersion(), text)))
                 .as("another schema with the ID %d", response.getId())
@@ -98,7 +110,7 @@ public final class Registrations extends Activity {
 
         DescribeSchemaRequest read =
                 DescribeSchemaRequest.newBuilder().setId(response.getId()).build();
-        for (ManagedChannel broker : brokers) {
+        for (ManagedChannel broker : brokers()) {
             call(broker, stub -> stub.describeSchema(read)).ifPresent(found -> {
                 assertThat(found.getSchema().getText())
                         .as("schema %d at %s", read.getId(), broker.authority())
