@@ -14,8 +14,10 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.StartAt;
 import io.millrace.management.DefinitionsScope;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ThreadPoolExecutor;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
@@ -24,6 +26,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -65,6 +68,15 @@ final class OwnedSchemasTest {
         }
         assertThat(TextRecords.committed(client, TOPIC)).isEqualTo(before);
         assertThat(register(client, "orders", 2)).isEqualTo(2);
+    }
+
+    /** Otherwise calls that wait for the leader of the topic could occupy the threads of all other calls. */
+    @Test
+    void callsRunOnTheThreadsOfTheRegistry() {
+        var pool = (ThreadPoolExecutor) broker.broker.schemas().executor();
+        long before = pool.getCompletedTaskCount();
+        assertThat(client.schemas().list()).hasSize(1);
+        Awaitility.await().atMost(Duration.ofMinutes(1)).until(pool::getCompletedTaskCount, count -> count > before);
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.broker.manage.BrokerDirectory;
 import io.millrace.broker.manage.Management;
 import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.PooledCalls;
 import io.millrace.management.wire.BrokerWire;
 import io.millrace.v1.BrokerServiceGrpc;
 import io.millrace.v1.DescribeBrokerRequest;

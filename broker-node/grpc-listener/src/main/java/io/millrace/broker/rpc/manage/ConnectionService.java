@@ -4,6 +4,7 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.broker.manage.Management;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.PooledCalls;
 import io.millrace.management.ConnectionListing;
 import io.millrace.management.wire.ConnectionWire;
 import io.millrace.v1.ConnectionServiceGrpc;

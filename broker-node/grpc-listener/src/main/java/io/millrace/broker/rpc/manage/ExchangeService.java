@@ -8,6 +8,7 @@ import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.rpc.call.AnswerMemory;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.PooledCalls;
 import io.millrace.management.DefinitionsScope;
 import io.millrace.management.MessageRequest;
 import io.millrace.management.QueueDefinition;

@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.PooledCalls;
 import io.millrace.broker.rpc.queue.QueueWire;
 import io.millrace.common.Faults;
 import io.millrace.management.ChangeImpact;

@@ -2,9 +2,8 @@ package io.millrace.broker.rpc.schema;
 
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
-import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
-import io.millrace.broker.rpc.call.Unary;
+import io.millrace.broker.rpc.call.PooledCalls;
 import io.millrace.common.Faults;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.state.RegistryException;
@@ -30,12 +29,12 @@ import java.util.function.LongSupplier;
 /** The gRPC service for schemas. The registry checks the permissions, and audits the changes. */
 public final class SchemaService extends SchemaServiceGrpc.SchemaServiceImplBase {
     private final SchemaRegistry registry;
-    private final Errors errors;
+    private final PooledCalls calls;
     private final ValueEncoding encoding;
 
     public SchemaService(SchemaRegistry registry, Errors errors, LongSupplier nanos) {
         this.registry = registry;
-        this.errors = errors;
+        this.calls = new PooledCalls(registry.executor(), errors);
         this.encoding = new ValueEncoding(nanos);
     }
 
@@ -89,9 +88,9 @@ public final class SchemaService extends SchemaServiceGrpc.SchemaServiceImplBase
     }
 
     private <A> void answer(StreamObserver<A> responses, Function<Caller, A> operation) {
-        Unary.answer(responses, errors, () -> {
+        calls.answer(responses, caller -> {
             try {
-                return operation.apply(Callers.current());
+                return operation.apply(caller);
             } catch (RegistryException e) {
                 throw Faults.failed(SchemaWire.code(e.error()), "", String.valueOf(e.getMessage()), e);
             }
