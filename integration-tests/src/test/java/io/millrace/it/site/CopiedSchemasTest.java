@@ -124,6 +124,23 @@ final class CopiedSchemasTest {
         }
     }
 
+    @Test
+    @Nightly
+    void aRestoreSkipsIdsAlthoughItsBackupHasOnlyAdoptedOnes() throws IOException {
+        String store = "object-store.url=" + Files.createDirectory(home.resolve("store"));
+        try (LocalSite site = new LocalSite(home, "east", SHARDS, "backup.interval=1d", store)) {
+            site.admin().createTopic(NewTopic.of(TOPIC, 1).configuredBy(Map.of("cleanup.policy", "compact")));
+            site.write(List.of(foreignRecord(1, 17)));
+            assertThat(site.client().schemas().adopt(false).problems()).isEmpty();
+            BackupSteps.awaitBackups(site.client()).create();
+            assertThat(register(site.client(), "lost", 1)).isEqualTo(18);
+
+            site.replace();
+            BackupSteps.restore(BackupSteps.awaitBackups(site.client()), Restore.cluster());
+            assertThat(register(site.client(), "orders", 2)).isEqualTo(100_018);
+        }
+    }
+
     private static ProducerRecord foreignRecord(int version, int id) {
         String common = "{\"subject\":\"orders-value\",\"version\":" + version;
         String key = common + ",\"keytype\":\"SCHEMA\",\"magic\":1}";

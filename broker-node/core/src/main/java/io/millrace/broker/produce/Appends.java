@@ -134,10 +134,11 @@ public record Appends(
     public CompletableFuture<Appended> appendAsRegistry(Received received, long deadlineNanos) {
         try {
             if (!SchemasTopic.isOwned(received.place().topic())) {
+                // The sender has checked the owner, so one of the two brokers has old metadata.
                 throw Faults.failed(
-                        ErrorCode.READ_ONLY_TOPIC,
+                        ErrorCode.TOPIC_NOT_READY,
                         received.place().resource(),
-                        "The schema registry does not own the topic. Run: millrace schema adopt");
+                        "The topic's setting schemas.owner is changing. Try again.");
             }
             TopicConfig config = topics.effectiveConfig(received.place().topic());
             BatchHeader header = checkHeader(received, config, false);

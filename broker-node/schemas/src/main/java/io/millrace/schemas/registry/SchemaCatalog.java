@@ -110,10 +110,7 @@ public final class SchemaCatalog {
 
     /** Returns the metadata and the rule set that another registry has stored with a schema. Clients apply them. */
     public Map<String, @Nullable Object> dataContract(int id) {
-        Map<String, @Nullable Object> fields =
-                state.unknownFields(withId(id).iterator().next());
-        fields.keySet().retainAll(Set.of("metadata", "ruleSet"));
-        return fields;
+        return state.dataContract(withId(id).iterator().next());
     }
 
     private Iterable<SchemaVersion> withId(int id) {

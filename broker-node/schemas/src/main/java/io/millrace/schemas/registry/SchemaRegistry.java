@@ -195,6 +195,14 @@ public final class SchemaRegistry {
         if (!dryRun && !wasOwned) {
             var unusedTopic = core.topics().alter(caller, SchemasTopic.NAME, SchemasTopic.SETTINGS, List.of(), false);
         }
+        if (!dryRun && RegistryWriter.readOnlyReason(reader.topic(caller.namespace())) == null) {
+            var unusedEpoch = write(
+                    caller,
+                    Operation.ALTER_CONFIGS,
+                    null,
+                    "adopt",
+                    changes -> changes.adopt(writer.epoch(caller.namespace())));
+        }
         List<String> subjects = state.all(false).map(SchemaVersion::subject).toList();
         return new Adoption(new HashSet<>(subjects).size(), subjects.size(), check.count(), check.problems(), wasOwned);
     }

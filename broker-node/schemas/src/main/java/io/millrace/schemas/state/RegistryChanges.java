@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -58,10 +59,24 @@ public record RegistryChanges(SchemaResolver resolver, long maxHeapBytes) {
         SchemaVersion added = isImport ? imported(request, candidate) : next(request, candidate, epoch);
         List<RegistryRecord> records = new ArrayList<>();
         if (added.id() > state().content.highestId) {
-            records.add(highestId(added.id(), isImport ? state().content.idEpoch : epoch.number()));
+            records.add(highestId(added.id(), isImport ? keptEpoch(epoch) : epoch.number()));
         }
         records.add(record(added));
         return withinLimits(added, records);
+    }
+
+    /** Stores the first epoch of an adopted topic. Without one, the registry would not notice a later restore. */
+    public Decision<Long> adopt(Epoch epoch) {
+        long kept = keptEpoch(epoch);
+        return new Decision<>(
+                kept,
+                kept == state().content.idEpoch ? List.of() : List.of(highestId(state().content.highestId, kept)));
+    }
+
+    /** Returns the epoch to store without an assignment. The old one stays while IDs still have to be skipped. */
+    private long keptEpoch(Epoch epoch) {
+        long stored = state().content.idEpoch;
+        return epoch.skippedIds().applyAsLong(stored) == 0 ? epoch.number() : stored;
     }
 
     private SchemaVersion next(Registration request, SchemaResolver.Candidate candidate, Epoch epoch) {
@@ -72,9 +87,12 @@ public record RegistryChanges(SchemaResolver resolver, long maxHeapBytes) {
                     "Subject '" + subject + "' is not in mode IMPORT. Omit 'id' and 'version', or set that mode.");
         }
         requireAcceptable(subject, candidate);
+        // Clients apply the rules of an ID, such as decryption, so a schema without rules needs another one.
+        Predicate<SchemaVersion> isPlain = other -> state().dataContract(other).isEmpty();
         return resolver.match(candidate, state().history(subject, true))
+                .filter(isPlain)
                 .or(() -> state().all(true)
-                        .filter(other -> other.source().equals(candidate.source()))
+                        .filter(other -> other.source().equals(candidate.source()) && isPlain.test(other))
                         .findFirst())
                 .map(same -> new SchemaVersion(subject, number, same.id(), same.source(), false))
                 .orElseGet(() -> new SchemaVersion(subject, number, nextId(epoch), candidate.source(), false));

@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -38,9 +39,10 @@ public final class RegistryState {
         return next.build();
     }
 
-    /** Returns whether the records would change no version and no setting. */
+    /** Returns whether the records would change no version and no setting, and would not store the first epoch. */
     public boolean reflects(List<RegistryRecord> records) {
-        return after(records).content.entries.equals(content.entries);
+        StateBuilder next = after(records).content;
+        return next.entries.equals(content.entries) && (content.idEpoch >= 0 || next.idEpoch < 0);
     }
 
     /** Returns the versions of all subjects, ordered by subject and version. */
@@ -131,8 +133,16 @@ public final class RegistryState {
     }
 
     /** Returns the additional fields that another registry has stored with a version, as a mutable map. */
-    public Map<String, @Nullable Object> unknownFields(SchemaVersion version) {
+    Map<String, @Nullable Object> unknownFields(SchemaVersion version) {
         return unknownFields(RecordKey.of(version));
+    }
+
+    /** Returns the metadata and the rule set that another registry has stored with a version. They belong to its ID. */
+    public Map<String, @Nullable Object> dataContract(SchemaVersion version) {
+        Map<String, @Nullable Object> fields = unknownFields(version);
+        fields.keySet().retainAll(Set.of("metadata", "ruleSet"));
+        fields.values().removeIf(Objects::isNull);
+        return fields;
     }
 
     Map<String, @Nullable Object> unknownFields(RecordKey key) {

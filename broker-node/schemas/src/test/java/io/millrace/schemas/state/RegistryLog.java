@@ -52,8 +52,11 @@ final class RegistryLog {
 
     SchemaVersion register(String subject, SchemaSource source, int id, int version) {
         return change(changes -> changes.register(
-                new RegistryChanges.Registration(subject, source, false, id, version),
-                new RegistryChanges.Epoch(epoch, stored -> stored >= 0 && stored != epoch ? 1_000 : 0)));
+                new RegistryChanges.Registration(subject, source, false, id, version), currentEpoch()));
+    }
+
+    RegistryChanges.Epoch currentEpoch() {
+        return new RegistryChanges.Epoch(epoch, stored -> stored >= 0 && stored != epoch ? 1_000 : 0);
     }
 
     /** Appends a record of another registry, in which apostrophes stand for quotes. */

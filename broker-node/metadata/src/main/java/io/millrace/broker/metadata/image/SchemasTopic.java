@@ -28,7 +28,7 @@ public final class SchemasTopic {
             TopicSetting.CLEANUP_POLICY.key(), COMPACT,
             TopicSetting.OFFLOAD.key(), "off");
 
-    /** The stored epoch of a topic in which the built-in registry has not assigned an ID. */
+    /** The stored epoch of a topic in which the built-in registry has not assigned, imported or adopted an ID. */
     public static final long NO_EPOCH = -1;
 
     private static final int SKIPPED_IDS = 100_000;
