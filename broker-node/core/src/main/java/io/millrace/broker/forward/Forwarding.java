@@ -302,7 +302,8 @@ public final class Forwarding implements AutoCloseable {
                 : send(to, method, request, false);
     }
 
-    <Q, A> CompletableFuture<A> send(Destination to, MethodDescriptor<Q, A> method, Q request, boolean isWrite) {
+    private <Q, A> CompletableFuture<A> send(
+            Destination to, MethodDescriptor<Q, A> method, Q request, boolean isWrite) {
         SendTracker sending = new SendTracker();
         CallOptions options = sending.watched(currentOptions())
                 .withDeadlineAfter(to.deadlineNanos() - router.clock().getAsLong(), TimeUnit.NANOSECONDS);

@@ -54,9 +54,8 @@ record Scatter<Q, A, I, R>(
                 .apply(
                         request,
                         indexes.stream().map(split.parts().apply(request)::get).toList());
-        CompletableFuture<A> response = leader.isLocal()
-                ? CompletableFuture.completedFuture(here.apply(share))
-                : forwarding.send(leader, split.method(), share, split.isWrite());
+        CompletableFuture<A> response =
+                leader.isLocal() ? CompletableFuture.completedFuture(here.apply(share)) : forward(leader, share);
         return response.thenApply(split.results()).thenApply(results -> {
             if (results.size() != indexes.size()) {
                 throw forwarding
@@ -68,6 +67,12 @@ record Scatter<Q, A, I, R>(
                     .boxed()
                     .collect(Collectors.toMap(indexes::get, i -> ItemResult.of(results.get(i))));
         });
+    }
+
+    private CompletableFuture<A> forward(Destination leader, Q share) {
+        return split.isWrite()
+                ? forwarding.send(leader, split.method(), share)
+                : forwarding.query(leader, split.method(), share);
     }
 
     private R result(I part, ItemResult<R> outcome) {

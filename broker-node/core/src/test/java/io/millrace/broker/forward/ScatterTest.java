@@ -78,6 +78,18 @@ final class ScatterTest {
     }
 
     @Test
+    void aReadDoesNotCallALeaderThatIsKnownToBeSilent() throws Exception {
+        rig.silent.silent(3);
+
+        CompletableFuture<ListOffsetsResponse> response = scatter(0, 1, 2);
+
+        assertThat(rig.forwarding.traffic().requests()).isEqualTo(1);
+        assertThat(response.get().getAnswersList())
+                .extracting(OffsetAnswer::hasError)
+                .containsExactly(false, false, true);
+    }
+
+    @Test
     void localPartsRunOnTheCallingThreadAfterTheOthersWereSent() throws Exception {
         Thread caller = Thread.currentThread();
 

@@ -2,6 +2,7 @@ package io.millrace.broker.rpc.call;
 
 import io.grpc.Context;
 import io.grpc.Deadline;
+import io.millrace.broker.forward.SplitCall;
 import io.millrace.broker.manage.BrokerSurvey;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -31,6 +32,11 @@ public record Deadlines(Duration standard, LongSupplier nanos) {
     /** As {@link #ofPartialResult}, but at most {@code most} from now. */
     public long ofPartialResultAtMost(Duration most) {
         return Math.min(ofPartialResult(), ofCallAtMost(most));
+    }
+
+    /** Returns the deadline for the parts of a call. A write gets all the time, since a timeout leaves its outcome unknown. */
+    public long ofParts(SplitCall<?, ?, ?, ?> split) {
+        return split.isWrite() ? ofCall() : ofPartialResult();
     }
 
     /** Returns how long the call that runs on this thread may wait for the parts of its result. */

@@ -196,7 +196,10 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 () -> others == null
                         ? CompletableFuture.completedFuture(offsetsHere(request))
                         : RequestMemory.keptDuring(() -> others.scatter(
-                                SplitCalls.LIST_OFFSETS, request, deadlines.ofCall(), this::offsetsHere)));
+                                SplitCalls.LIST_OFFSETS,
+                                request,
+                                deadlines.ofParts(SplitCalls.LIST_OFFSETS),
+                                this::offsetsHere)));
     }
 
     /** Answers the call that runs on this thread. */

@@ -160,7 +160,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
         Forwarding others = others();
         return others == null
                 ? CompletableFuture.completedFuture(here.apply(request))
-                : RequestMemory.keptDuring(() -> others.scatter(split, request, deadlines.ofCall(), here));
+                : RequestMemory.keptDuring(() -> others.scatter(split, request, deadlines.ofParts(split), here));
     }
 
     private @Nullable Forwarding others() {
