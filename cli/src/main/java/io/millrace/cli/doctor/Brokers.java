@@ -71,7 +71,8 @@ public final class Brokers {
 
     private static Finding clock(BrokerLook look, Duration ahead) {
         Duration apart = ahead.abs();
-        if (apart.compareTo(CLOCK_TOLERANCE) <= 0) {
+        // The estimate can be wrong by half of the round trip, which takes a second while another broker is frozen.
+        if (apart.minus(look.roundTrip().dividedBy(2)).compareTo(CLOCK_TOLERANCE) <= 0) {
             return Finding.ok("clock", "the clock of broker " + look.id() + " is in sync with this machine");
         }
         String found = "the clock of broker " + look.id() + " is " + Figures.duration(apart)

@@ -138,4 +138,17 @@ class DoctorTest {
                 KafkaAddresses.look(1, address, Duration.ofSeconds(10)),
                 "broker 1 advertises the Kafka address " + address);
     }
+
+    @Test
+    void aSlowResponseIsNotMistakenForAWrongClock() {
+        Duration roundTrip = Duration.ofMillis(1020);
+        List<BrokerLook> looks = List.of(
+                new BrokerLook(1, "b1:7070", "", roundTrip, "1.0", Duration.ofMillis(503), false),
+                new BrokerLook(2, "b2:7070", "", roundTrip, "1.0", Duration.ofMillis(1100), false));
+
+        assertThat(Brokers.judge(looks, "1.0"))
+                .filteredOn(finding -> finding.subject().equals("clock"))
+                .extracting(Finding::verdict)
+                .containsExactly(Verdict.OK, Verdict.WARNING);
+    }
 }
