@@ -35,8 +35,7 @@ final class WordingTest {
             }
         }
         try (Stream<Path> pages = Files.walk(HOME.resolve("docs"), 2)) {
-            pages.filter(file -> file.toString().endsWith(".md") )
-                    .forEach(found::add);
+            pages.filter(file -> file.toString().endsWith(".md")).forEach(found::add);
         }
         found.add(HOME.resolve("README.md"));
         return found;
