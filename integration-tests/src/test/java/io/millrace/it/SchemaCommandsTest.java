@@ -12,6 +12,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.Schemas;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.Nightly;
 import io.millrace.v1.ListSubjectsRequest;
 import io.millrace.v1.SchemaServiceGrpc;
 import java.io.IOException;
@@ -63,7 +64,7 @@ final class SchemaCommandsTest {
     }
 
     @Test
-    @FullStage
+    @Nightly
     void checksShowsAndDeletesVersions() {
         String incompatible = ORDER.replace("\"int\"", "\"boolean\"");
         assertThat(run(5, "schema check orders-value -", incompatible)).contains("incompatible", "count");
