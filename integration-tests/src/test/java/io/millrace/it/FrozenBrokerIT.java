@@ -1,5 +1,6 @@
 package io.millrace.it;
 
+import io.millrace.it.cluster.CliTool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Stopwatch;
@@ -119,7 +120,7 @@ class FrozenBrokerIT {
     }
 
     @Test
-    void requestsThatDoNotNeedTheFrozenBrokerSucceedAndListsAreMarked() throws Exception {
+    void requestsThatDoNotNeedTheFrozenBrokerSucceedAndListsAreMarked(@TempDir Path home) throws Exception {
         cluster.awaitHealthy();
         cluster.join();
         cluster.awaitHealthy();
@@ -155,7 +156,14 @@ class FrozenBrokerIT {
         publishUntil("after the election", healthyPartition, () -> true);
 
         listsAreMarkedIfNoElectionEndsTheWait();
-    }
+
+CliTool cli = CliTool.in(home, cluster.bootstrap(ENTRY));
+for (String subject : List.of("group", "transaction")) {
+CliTool.Run run = cli.run(subject, "list", "--forward");
+assertThat(run.exitCode()).isOne();
+assertThat(run.err()).as("an empty partial list").startsWith("Failed to list the " + subject);
+}
+}
 
     /** The first list waits until the silence is detected. Later ones must not wait for a new connection. */
     private void listsAreMarkedIfNoElectionEndsTheWait() {

@@ -45,10 +45,9 @@ final class GroupListCommand extends ListingCommand {
         Groups.Listing listing = client.groups().list();
         if (isForScripts()) {
             printValue(listing);
-        } else if (listing.groups().isEmpty()) {
+        } else if (listing.groups().isEmpty() && listing.problems().isEmpty()) {
             printError("No groups found. Create one with 'millrace consume TOPIC --group NAME'.");
-        } else {
-            Table table = new Table("GROUP", "STATE", ">MEMBERS", ">PARTITIONS", ">PAUSED");
+        } else if (!listing.groups().isEmpty()) { Table table = new Table("GROUP", "STATE", ">MEMBERS", ">PARTITIONS", ">PAUSED");
             for (GroupSummary group : listing.groups()) {
                 table.row(
                         group.name(),

@@ -27,10 +27,9 @@ final class TransactionListCommand extends ListingCommand {
         TransactionAdmin.Listing listing = client.transactionAdmin().list(topics);
         if (isForScripts()) {
             printValue(listing);
-        } else if (listing.transactions().isEmpty()) {
+        } else if (listing.transactions().isEmpty() && listing.problems().isEmpty()) {
             printError("No open transactions found.");
-        } else {
-            Table table = new Table("ID", "STATE", ">AGE", ">TIMEOUT", ">PARTITIONS");
+        } else if (!listing.transactions().isEmpty()) { Table table = new Table("ID", "STATE", ">AGE", ">TIMEOUT", ">PARTITIONS");
             for (TransactionAdmin.Summary one : listing.transactions()) {
                 table.row(
                         one.id(),
