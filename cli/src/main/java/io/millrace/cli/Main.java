@@ -23,12 +23,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The entry point of the command line tool. */
 public final class Main {
+    private static final List<String> SELECTIONS = List.of("--range", "--partition", "--partitions");
+
     private Main() {}
 
     public static void main(String[] args) {
@@ -100,7 +103,21 @@ public final class Main {
         line.setExecutionExceptionHandler((error, failed, parsed) -> failure(terminal, root, error, parsed));
         line.setExpandAtFiles(false);
         line.setHelpFactory(CommandHelp::new);
+        line.setExecutionStrategy(parsed -> {
+            parsed.asCommandLineList().forEach(Main::rejectEmptySelections);
+            return new CommandLine.RunLast().execute(parsed);
+        });
         return line;
+    }
+
+    /** With unset variables, {@code --range $A,$B} would be the same as no option, and a deletion would select everything. */
+    private static void rejectEmptySelections(CommandLine command) {
+        for (OptionSpec option : command.getParseResult().matchedOptions()) {
+            if (SELECTIONS.contains(option.longestName())
+                    && option.stringValues().isEmpty()) {
+                throw new ParameterException(command, option.longestName() + " requires at least one value");
+            }
+        }
     }
 
     private static int usage(Terminal terminal, ParameterException error) {

@@ -259,6 +259,21 @@ class CommandLineTest {
     }
 
     @Test
+    void aLocalClusterAlsoNeedsThePortOfItsRegistry() throws IOException {
+        int port = FreePorts.take(1).get(0);
+        try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            assertThat(run(
+                            "cluster",
+                            "local",
+                            "--nodes=1",
+                            "--schema-registry",
+                            "--port=" + (taken.getLocalPort() - 6)))
+                    .isOne();
+            assertThat(fake.err()).contains(" is in use");
+        }
+    }
+
+    @Test
     void aLocalClusterNamesThePortThatIsInUse() throws IOException {
         int port = FreePorts.take(1).get(0);
         try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {

@@ -96,6 +96,21 @@ class OptionAliasesTest {
         assertThat(translate(typed)).isEqualTo(typed);
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "queue purge q --dead --range , | --range requires at least one value",
+                "topic trim t --before end --partition , | --partitions requires at least one value",
+                "queue purge q --dead --range 0:1, | specify either --yes",
+                "topic erase t --partitions 0 --offset 1 | use --yes"
+            })
+    void refusesAnEmptySelectionUnderAnyName(String typed, String message) {
+        FakeTerminal fake = new FakeTerminal();
+        assertThat(Main.run(fake.plain(), typed.split(" ", -1))).isEqualTo(2);
+        assertThat(fake.err()).contains(message);
+    }
+
     private static String translate(String typed) {
         return String.join(" ", OptionAliases.translate(ROOT, List.of(typed.split(" ", -1))));
     }

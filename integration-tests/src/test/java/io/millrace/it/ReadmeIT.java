@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.cli.local.LocalCluster;
+import io.millrace.cli.local.OptionalListeners;
 import io.millrace.it.cluster.Installation;
 import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.FreePorts;
@@ -106,7 +107,8 @@ final class ReadmeIT {
     private void runNextStep(String step) throws Exception {
         if (step.contains("cluster local")) {
             int port = FreePorts.take(20).stream()
-                    .filter(first -> LocalCluster.occupiedPort(3, first, false).isEmpty())
+                    .filter(first -> LocalCluster.occupiedPort(3, first, new OptionalListeners(false, false))
+                            .isEmpty())
                     .findFirst()
                     .orElseThrow();
             assertThat(step).as("the first broker still has the default port").contains("--port 7170");

@@ -59,7 +59,8 @@ final class ClusterLocalCommand extends TerminalCommand {
         rejectIf(
                 port < 1 || port + nodes * LocalCluster.PORTS_PER_BROKER > 65_535,
                 "--port " + port + " is out of range: all broker ports must be between 1 and 65535");
-        LocalCluster.occupiedPort(nodes, port, kafka).ifPresent(occupied -> {
+        OptionalListeners listeners = new OptionalListeners(kafka, schemaRegistry);
+        LocalCluster.occupiedPort(nodes, port, listeners).ifPresent(occupied -> {
             throw new CliException(
                     ExitCode.FAILURE,
                     "port " + occupied
@@ -77,7 +78,7 @@ final class ClusterLocalCommand extends TerminalCommand {
                 directory,
                 nodes,
                 port,
-                new OptionalListeners(kafka, schemaRegistry),
+                listeners,
                 terminal.out(),
                 terminal.outStyle());
         // The shutdown hook waits for all of this, including the removal of the directory.

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** One broker of a local cluster: a process, and a thread that forwards its output. Thread safe. */
@@ -81,7 +82,14 @@ final class LocalBroker {
         this.command = List.copyOf(full);
     }
 
-    static int kafkaPort(int port) {
+    /** Returns the ports that a broker opens, given its first one. */
+    static IntStream ports(int first, OptionalListeners listeners) {
+        return IntStream.rangeClosed(first, schemaRegistryPort(first))
+                .filter(port -> listeners.kafka() || port != kafkaPort(first))
+                .filter(port -> listeners.schemaRegistry() || port != schemaRegistryPort(first));
+    }
+
+    private static int kafkaPort(int port) {
         return port + 5;
     }
 

@@ -68,10 +68,10 @@ public final class LocalCluster {
     }
 
     /** Returns a port that such a cluster needs and that is in use, if there is one. */
-    public static OptionalInt occupiedPort(int nodes, int firstPort, boolean kafka) {
+    public static OptionalInt occupiedPort(int nodes, int firstPort, OptionalListeners listeners) {
         return IntStream.range(0, nodes)
                 .map(node -> firstPort + node * PORTS_PER_BROKER)
-                .flatMap(first -> IntStream.range(first, LocalBroker.kafkaPort(first) + (kafka ? 1 : 0)))
+                .flatMap(first -> LocalBroker.ports(first, listeners))
                 .filter(port -> !isFree(port))
                 .findFirst();
     }
