@@ -14,6 +14,7 @@ import io.millrace.v1.BrowseQueueResponse;
 import io.millrace.v1.DescribeQueueRequest;
 import io.millrace.v1.DescribeQueueResponse;
 import io.millrace.v1.MessageView;
+import io.millrace.v1.PartitionRange;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.SearchedMessages;
 import java.util.ArrayDeque;
@@ -23,6 +24,9 @@ import java.util.function.Consumer;
 
 /** Searches the messages of a queue, one partition and one page at a time. Thread safe. */
 record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implements SearchBuilder.Target {
+    /** An older broker refuses the view of all states with this message, and ignores the search in other views. */
+    private static final String UNKNOWN_VIEW = "The view is unknown";
+
     @Override
     public SearchProgress search(
             SearchRequest request, Consumer<ConsumerRecord> matches, Consumer<SearchProgress> listener) {
@@ -32,6 +36,13 @@ record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implement
         }
         if (request.getLimit() < 0 || request.getMaxBytes() < 0 || request.getMaxMillis() < 0) {
             throw Faults.invalid("queue/" + queue, "Search limits must not be negative.");
+        }
+        if (request.getRangesList().stream()
+                        .map(PartitionRange::getPartition)
+                        .distinct()
+                        .count()
+                < request.getRangesCount()) {
+            throw Faults.invalid("queue/" + queue, "A search can have only one range for each partition.");
         }
         Run run = new Run(
                 request,
@@ -45,6 +56,23 @@ record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implement
             listener.accept(progress);
         } while (progress.state() == State.RUNNING);
         return progress;
+    }
+
+    private BrowseQueueResponse searchPage(BrowseQueueRequest request) {
+        try {
+            BrowseQueueResponse page = brokers.call(Unary.of(getBrowseQueueMethod()), request);
+            if (page.hasSearched()) {
+                return page;
+            }
+        } catch (InvalidRequestException e) {
+            if (!String.valueOf(e.getMessage()).contains(UNKNOWN_VIEW)) {
+                throw e;
+            }
+        }
+        throw Faults.failed(
+                ErrorCode.UNSUPPORTED_VERSION,
+                "queue/" + queue,
+                "The broker runs an older release, which cannot search a queue. Upgrade it first.");
     }
 
     private final class Run {
@@ -97,24 +125,15 @@ record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implement
         }
 
         private BrowseQueueResponse browse(OffsetRange range) {
-            BrowseQueueResponse page = brokers.call(
-                    Unary.of(getBrowseQueueMethod()),
-                    BrowseQueueRequest.newBuilder()
-                            .setQueue(queue)
-                            .setView(view)
-                            .setPartition(range.partition())
-                            .setFromOffset(range.from())
-                            .setLimit((int) Math.min(QueueInspector.PAGE, limits.matches() - found))
-                            .setWithContent(true)
-                            .setSearch(conditions)
-                            .build());
-            if (!page.hasSearched()) {
-                throw Faults.failed(
-                        ErrorCode.UNSUPPORTED_VERSION,
-                        "queue/" + queue,
-                        "The broker runs an older release, which cannot search a queue. Upgrade it first.");
-            }
-            return page;
+            return searchPage(BrowseQueueRequest.newBuilder()
+                    .setQueue(queue)
+                    .setView(view)
+                    .setPartition(range.partition())
+                    .setFromOffset(range.from())
+                    .setLimit((int) Math.min(QueueInspector.PAGE, limits.matches() - found))
+                    .setWithContent(true)
+                    .setSearch(conditions)
+                    .build());
         }
 
         SearchProgress progress() {

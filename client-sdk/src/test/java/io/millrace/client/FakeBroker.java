@@ -398,11 +398,11 @@ final class FakeBroker implements AutoCloseable {
         return state.partition(topic, partition);
     }
 
-    private StatusRuntimeException status(Fault fault) {
+    static StatusRuntimeException status(Fault fault) {
         Metadata trailers = new Metadata();
         trailers.put(
                 Metadata.Key.of("millrace-error-bin", Metadata.BINARY_BYTE_MARSHALLER),
-                faults.encode(fault).toByteArray());
+                new FaultCodec(1).encode(fault).toByteArray());
         return Status.FAILED_PRECONDITION.asRuntimeException(trailers);
     }
 

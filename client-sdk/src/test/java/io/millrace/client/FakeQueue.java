@@ -5,11 +5,14 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
+import io.millrace.v1.BrowseQueueRequest;
+import io.millrace.v1.BrowseQueueResponse;
 import io.millrace.v1.DescribeQueueRequest;
 import io.millrace.v1.DescribeQueueResponse;
 import io.millrace.v1.Endpoint;
 import io.millrace.v1.MessageSettlement;
 import io.millrace.v1.MessageState;
+import io.millrace.v1.MessageView;
 import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.SettleResult;
 import io.millrace.v1.WorkRequest;
@@ -61,6 +64,20 @@ final class FakeQueue extends QueueServiceGrpc.QueueServiceImplBase {
                         .setSettings(io.millrace.v1.QueueSettings.newBuilder().setLeaseMillis(LEASE_MILLIS)))
                 .build());
         to.onCompleted();
+    }
+
+    /** Responds like a release that cannot search queues. */
+    @Override
+    public void browseQueue(BrowseQueueRequest request, StreamObserver<BrowseQueueResponse> to) {
+        if (request.getView() == MessageView.VIEW_ALL) {
+            Fault refusal =
+                    Fault.of(ErrorCode.INVALID_REQUEST, "", "The view is unknown, or max_value_bytes is negative.");
+            to.onError(FakeBroker.status(refusal));
+        } else {
+            to.onNext(
+                    BrowseQueueResponse.newBuilder().setView(request.getView()).build());
+            to.onCompleted();
+        }
     }
 
     @Override

@@ -93,6 +93,18 @@ class SearchRetryTest {
         assertThat(found).isEmpty();
     }
 
+    @Test
+    void failsIfAnOlderBrokerCannotSearchAQueue() {
+        try (MillraceClient client = Millrace.connect(broker.address())) {
+            QueueInspector queue = client.queues().inspect("jobs");
+            for (SearchBuilder search : List.of(queue.search(), queue.search(QueueInspector.View.READY))) {
+                assertThatThrownBy(() -> search.ranges(List.of(new OffsetRange(0, 0, 10)))
+                                .run(record -> {}))
+                        .hasMessageContaining("UNSUPPORTED_VERSION");
+            }
+        }
+    }
+
     private SearchProgress search(UnaryOperator<SearchBuilder> options, SearchReply... replies) {
         synchronized (broker.state.lock) {
             broker.searchReplies.clear();

@@ -1,5 +1,6 @@
 package io.millrace.broker;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -18,6 +19,7 @@ import io.millrace.client.Producer;
 import io.millrace.client.ProducerConfig;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueInspector;
+import io.millrace.client.QueueLimits;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.RecordMetadata;
 import io.millrace.client.SearchBuilder;
@@ -25,9 +27,13 @@ import io.millrace.client.SearchProgress;
 import io.millrace.client.SearchProgress.State;
 import io.millrace.client.Transactions;
 import io.millrace.record.Compression;
+import io.millrace.testing.ByteSearch;
+import io.millrace.testing.Nightly;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.SubscribedRecord;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -45,6 +51,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 final class SearchTest {
@@ -229,8 +236,43 @@ final class SearchTest {
         assertThat(first.unparsedRecords()).isOne();
         assertThat(values(search.limit(5).ranges(first.remaining()))).containsExactly("[7,1007]", "[7,2007]");
         assertThat(values(search.ranges(List.of(new OffsetRange(0, 0, 100))))).containsExactly("[7,7]");
+        assertThatThrownBy(() -> values(search.ranges(List.of(new OffsetRange(0, 0, 100), new OffsetRange(0, 5, 10)))))
+                .hasMessageContaining("only one range");
         assertThat(values(queue.search(QueueInspector.View.DEAD))).isEmpty();
         assertThatThrownBy(() -> values(queue.search().newestFirst())).isInstanceOf(InvalidRequestException.class);
+    }
+
+    @Test
+    @Nightly
+    void aQueueSearchCountsDamagedMessages(@TempDir Path data) throws IOException {
+        try (TestBroker own = TestBroker.start(data, "storage.shards=1");
+                MillraceClient writer = Millrace.connect("127.0.0.1:" + own.port("grpc"));
+                Producer producer = writer.newProducer()) {
+            writer.admin().createTopic(NewTopic.of(topic, 1));
+            writer.queues()
+                    .create(
+                            topic,
+                            topic,
+                            true,
+                            QueueSettings.DEFAULT.withLimits(new QueueLimits(Duration.ZERO, 1, 0, false)));
+            producer.send(record("k", "original")).join();
+            producer.send(record("k", "later")).join();
+            await().atMost(PATIENCE).until(() -> writer.queues().dead(topic, 10).size() == 1);
+        }
+        for (Path file : ByteSearch.filesWith(data, "original")) {
+            if (file.toString().endsWith(".seg")) {
+                Files.writeString(file, Files.readString(file, ISO_8859_1).replace("original", "replaced"), ISO_8859_1);
+            }
+        }
+        try (TestBroker own = TestBroker.start(data, "storage.shards=1");
+                MillraceClient reader = Millrace.connect("127.0.0.1:" + own.port("grpc"))) {
+            SearchProgress end = reader.queues()
+                    .inspect(topic)
+                    .search(QueueInspector.View.DEAD)
+                    .run(record -> {});
+            assertThat(end.unparsedRecords()).isOne();
+            assertThat(end.unparsedReason()).contains("damaged");
+        }
     }
 
     @Test

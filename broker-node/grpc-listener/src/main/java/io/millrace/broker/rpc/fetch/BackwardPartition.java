@@ -5,6 +5,7 @@ import io.millrace.management.wire.StoredMessages;
 import io.millrace.v1.PartitionRange;
 import io.millrace.v1.SubscribedRecord;
 import java.util.ArrayDeque;
+import java.util.function.LongConsumer;
 
 /**
  * Scans one partition from its end. A log can only be read forwards, so it reads windows of offsets, and keeps the
@@ -23,6 +24,7 @@ final class BackwardPartition {
     private final int number;
     private final long start;
     private final long maxBytes;
+    private final LongConsumer onResize;
     private final ArrayDeque<Match> matches = new ArrayDeque<>();
     private long heldBytes;
 
@@ -48,20 +50,18 @@ final class BackwardPartition {
         }
     }
 
-    BackwardPartition(SubscribedPartition range, long maxBytes) {
+    /** @param onResize receives each change of the size of the kept matches */
+    BackwardPartition(SubscribedPartition range, long maxBytes, LongConsumer onResize) {
         this.number = range.number();
         this.start = range.next();
         this.end = range.end();
         this.unreadEnd = end;
         this.maxBytes = maxBytes;
+        this.onResize = onResize;
     }
 
     int number() {
         return number;
-    }
-
-    long heldBytes() {
-        return heldBytes;
     }
 
     long remainingOffsets() {
@@ -103,7 +103,7 @@ final class BackwardPartition {
 
     void add(Match match) {
         matches.add(match);
-        heldBytes += match.bytes();
+        resize(match.bytes());
         trim(1);
     }
 
@@ -111,7 +111,7 @@ final class BackwardPartition {
     void trim(int minMatches) {
         while (heldBytes > maxBytes && matches.size() > minMatches) {
             Match dropped = matches.removeFirst();
-            heldBytes -= dropped.bytes();
+            resize(-dropped.bytes());
             unreadEnd = dropped.record().getOffset() + 1;
             unreadMillis = dropped.record().getTimestampMillis();
         }
@@ -131,9 +131,14 @@ final class BackwardPartition {
 
     Match takeMatch() {
         Match match = matches.removeLast();
-        heldBytes -= match.bytes();
+        resize(-match.bytes());
         skipToMatch();
         return match;
+    }
+
+    private void resize(long change) {
+        heldBytes += change;
+        onResize.accept(change);
     }
 
     private void skipToMatch() {

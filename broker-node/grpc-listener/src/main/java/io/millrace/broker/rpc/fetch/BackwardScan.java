@@ -51,6 +51,7 @@ final class BackwardScan implements SearchScan, RecordMessages.Selection {
     private long unparsedAtLastMatch;
     private long unparsedCount;
     private long matchesLeft;
+    private long heldBytes;
 
     BackwardScan(SearchPlan plan, SearchSelection selection, long limit, ConnectionBuffers.Hold memory) {
         this.selection = selection;
@@ -58,7 +59,7 @@ final class BackwardScan implements SearchScan, RecordMessages.Selection {
         this.matchesLeft = limit;
         this.partitions = plan.partitions().stream()
                 .map(range -> new BackwardPartition(
-                        range, HELD_BYTES / plan.partitions().size()))
+                        range, HELD_BYTES / plan.partitions().size(), change -> heldBytes += change))
                 .toList();
         this.messages = new RecordMessages(plan.topic().name(), this, Long.MAX_VALUE);
         waiting.addAll(partitions);
@@ -104,8 +105,7 @@ final class BackwardScan implements SearchScan, RecordMessages.Selection {
         }
         List<SubscribedRecord> found = window == null ? takeNewest() : List.of();
         memory.progress();
-        if (!memory.tryResize(
-                partitions.stream().mapToLong(BackwardPartition::heldBytes).sum())) {
+        if (!memory.tryResize(heldBytes)) {
             throw Faults.failed(
                     ErrorCode.OVERLOADED, "", "The broker has no memory for the matches of this search. Try again.");
         }
@@ -155,6 +155,11 @@ final class BackwardScan implements SearchScan, RecordMessages.Selection {
         if (partition.remainingOffsets() > 0) {
             waiting.add(partition);
         }
+    }
+
+    @Override
+    public boolean isComplete() {
+        return window == null && waiting.isEmpty();
     }
 
     @Override

@@ -32,6 +32,11 @@ record ForwardScan(SearchPlan plan, SearchSelection selection, RecordMessages me
     }
 
     @Override
+    public boolean isComplete() {
+        return plan.partitions().stream().allMatch(SubscribedPartition::isDone);
+    }
+
+    @Override
     public boolean isFull() {
         return messages.isFull();
     }

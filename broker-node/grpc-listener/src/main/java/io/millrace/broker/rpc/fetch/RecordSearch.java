@@ -120,7 +120,7 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
     }
 
     private SearchEnd end(long now) {
-        if (scan.remaining().isEmpty()) {
+        if (scan.isComplete()) {
             return SearchEnd.SEARCH_COMPLETE;
         }
         if (scan.isFull()) {

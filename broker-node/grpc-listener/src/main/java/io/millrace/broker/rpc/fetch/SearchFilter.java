@@ -79,11 +79,16 @@ public final class SearchFilter {
                 && (text == null || mayContain(record, text))
                 && (fields.isEmpty() || mayHaveFields(record.value()));
         if (mayMatch && parseProblem != null) {
-            unparsedCount++;
-            unparsedReason = parseProblem;
+            skip(parseProblem);
             return false;
         }
         return mayMatch;
+    }
+
+    /** Counts a record to which the conditions cannot be applied. */
+    public void skip(String reason) {
+        unparsedCount++;
+        unparsedReason = reason;
     }
 
     public UnparsedRecords unparsed() {

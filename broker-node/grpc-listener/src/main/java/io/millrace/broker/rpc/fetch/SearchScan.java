@@ -25,6 +25,9 @@ interface SearchScan {
     /** Whether the maximum number of matches was returned. */
     boolean isFull();
 
+    /** Whether no range remains. */
+    boolean isComplete();
+
     /** Returns the ranges that can have further matches. */
     List<PartitionRange> remaining();
 

@@ -160,6 +160,9 @@ record MessagePages(QueueCore queues, OperatorRequests routed, RecordDecoder dec
                 count++;
                 LogRecord record = loaded.value().records().get(state.offset());
                 if (record == null) {
+                    if (loaded.value().damaged().contains(state.offset())) {
+                        filter.skip("The stored record is damaged, or missing from the object store.");
+                    }
                     continue;
                 }
                 searched.setBytes(searched.getBytes() + length(record.key()) + length(record.value()));
