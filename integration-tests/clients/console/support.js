@@ -15,7 +15,7 @@ const axe = readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'u
 const token = process.env.ADMIN_TOKEN_FILE && readFileSync(process.env.ADMIN_TOKEN_FILE, 'utf8').match(/^token=(.*)/m)[1];
 
 export const DEVICES = {
-  desktop: { colorScheme: 'light', viewport: { width: 1366, height: 860 } },
+  desktop: { colorScheme: 'light', viewport: { width: 1280, height: 860 } },
   phone: { colorScheme: 'dark', viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true },
 };
 
