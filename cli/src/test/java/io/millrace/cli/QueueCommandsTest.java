@@ -47,6 +47,9 @@ class QueueCommandsTest {
                 .isEqualTo("created queue " + queue + " on topic " + topic + "\n");
         assertThat(run(millrace, 5, "queue", "create", queue, "--topic", topic)).isEmpty();
         assertThat(run(millrace, 0, "queue", "list")).contains(queue, topic, "live");
+        assertThat(run(millrace, 0, "queue", "describe", queue)).contains("ready 3 messages, unacked 0 messages");
+        run(millrace, 0, "queue", "browse", queue);
+        assertThat(fake.err()).contains("Only messages that wait for a retry", "ready 3 messages");
         assertThat(run(millrace, 0, "consume", "--queue", queue).lines())
                 .containsExactlyInAnyOrder("to ada", "to bob", "to cid");
         run(millrace, 2, "consume", topic, "--queue", queue);

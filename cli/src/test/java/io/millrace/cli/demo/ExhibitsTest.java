@@ -55,9 +55,6 @@ final class ExhibitsTest {
                 .hasSize(20);
         assertThat(run(0, "queue browse rebookings --ready --max 1 --from 1:0 -o json"))
                 .contains("\"partition\" : 1", "--from 1:");
-        assertThat(run(0, "queue browse rebookings"))
-                .contains("Only messages that wait for a retry", "ready 120 messages");
-        assertThat(run(0, "queue describe rebookings")).contains("ready 120 messages, unacked 0 messages");
         for (String command : List.of("queue redrive rebookings", "queue purge rebookings --dead")) {
             assertThat(run(0, command + " --dry-run --reason seats")).contains(": 14 dead");
             assertThat(run(0, command + " --dry-run --exact-reason seats")).contains(": 0 dead");
