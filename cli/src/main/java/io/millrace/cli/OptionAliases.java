@@ -24,7 +24,8 @@ final class OptionAliases {
             Synonyms.of("--set", "--config", "-c"),
             Synonyms.of("--output", "--format", "-o", "-f").onlyIf(option -> option.type() != InputFormat.class),
             // 'topic alter --partition 3' reads like a selection, but would add partitions, which cannot be undone.
-Synonyms.of("--partition", "--partitions", "-p").onlyIf(option -> !option.command().name().equals("alter")),
+            Synonyms.of("--partition", "--partitions", "-p")
+                    .onlyIf(option -> !option.command().name().equals("alter")),
             Synonyms.of("--topic", "--topics", "-t"),
             Synonyms.of("--group", "--groups", "-g"),
             Synonyms.of("--key", "-k"),

@@ -16,7 +16,8 @@ class OptionAliasesTest {
             Main.commandLine(new FakeTerminal().plain()).getCommandSpec();
 
     /** The options that share a name with others, but not their meaning. */
-    private static final Set<String> UNRELATED = Set.of("topic alter --partitions", 
+    private static final Set<String> UNRELATED = Set.of(
+            "topic alter --partitions",
             "produce --format",
             "queue browse --from",
             "allow --from",
@@ -86,7 +87,7 @@ class OptionAliasesTest {
             strings = {
                 "search t --text --from",
                 "consume -- --since",
-"topic alter t --partition 3",
+                "topic alter t --partition 3",
                 "produce t -o json --topic x",
                 "queue rewind q --back 1h",
                 "queue redrive q --reason x",

@@ -1,6 +1,5 @@
 package io.millrace.it;
 
-import io.millrace.it.cluster.CliTool;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Stopwatch;
@@ -19,6 +18,7 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.QueueSettings;
+import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
@@ -157,13 +157,13 @@ class FrozenBrokerIT {
 
         listsAreMarkedIfNoElectionEndsTheWait();
 
-CliTool cli = CliTool.in(home, cluster.bootstrap(ENTRY));
-for (String subject : List.of("group", "transaction")) {
-CliTool.Run run = cli.run(subject, "list", "--forward");
-assertThat(run.exitCode()).isOne();
-assertThat(run.err()).as("an empty partial list").startsWith("Failed to list the " + subject);
-}
-}
+        CliTool cli = CliTool.in(home, cluster.bootstrap(ENTRY));
+        for (String subject : List.of("group", "transaction")) {
+            CliTool.Run run = cli.run(subject, "list", "--forward");
+            assertThat(run.exitCode()).isOne();
+            assertThat(run.err()).as("an empty partial list").startsWith("Failed to list the " + subject);
+        }
+    }
 
     /** The first list waits until the silence is detected. Later ones must not wait for a new connection. */
     private void listsAreMarkedIfNoElectionEndsTheWait() {

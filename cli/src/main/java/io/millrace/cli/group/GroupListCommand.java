@@ -47,7 +47,8 @@ final class GroupListCommand extends ListingCommand {
             printValue(listing);
         } else if (listing.groups().isEmpty() && listing.problems().isEmpty()) {
             printError("No groups found. Create one with 'millrace consume TOPIC --group NAME'.");
-        } else if (!listing.groups().isEmpty()) { Table table = new Table("GROUP", "STATE", ">MEMBERS", ">PARTITIONS", ">PAUSED");
+        } else if (!listing.groups().isEmpty()) {
+            Table table = new Table("GROUP", "STATE", ">MEMBERS", ">PARTITIONS", ">PAUSED");
             for (GroupSummary group : listing.groups()) {
                 table.row(
                         group.name(),

@@ -29,7 +29,8 @@ final class TransactionListCommand extends ListingCommand {
             printValue(listing);
         } else if (listing.transactions().isEmpty() && listing.problems().isEmpty()) {
             printError("No open transactions found.");
-        } else if (!listing.transactions().isEmpty()) { Table table = new Table("ID", "STATE", ">AGE", ">TIMEOUT", ">PARTITIONS");
+        } else if (!listing.transactions().isEmpty()) {
+            Table table = new Table("ID", "STATE", ">AGE", ">TIMEOUT", ">PARTITIONS");
             for (TransactionAdmin.Summary one : listing.transactions()) {
                 table.row(
                         one.id(),
