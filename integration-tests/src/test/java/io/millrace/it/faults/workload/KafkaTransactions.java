@@ -6,6 +6,7 @@ import io.millrace.it.faults.testbed.Waits;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.GroupProtocol;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -64,12 +65,25 @@ public final class KafkaTransactions extends ExactlyOnceCopy {
                 return;
             } else if (random.nextInt(6) == 0) {
                 producer.abortTransaction();
-                for (TopicPartition partition : records.partitions()) {
-                    consumer.seek(partition, records.records(partition).get(0).offset());
+                if (!rewind(consumer, records)) {
+                    return;
                 }
             } else {
                 producer.commitTransaction();
             }
+        }
+    }
+
+    /** Returns false if the consumer has lost a partition since its poll, as it can with group.protocol=consumer. */
+    private boolean rewind(KafkaConsumer<byte[], byte[]> consumer, ConsumerRecords<byte[], byte[]> records) {
+        try {
+            for (TopicPartition partition : records.partitions()) {
+                consumer.seek(partition, records.records(partition).get(0).offset());
+            }
+            return true;
+        } catch (IllegalStateException e) {
+            testbed.journal().note(this + " restarts after " + e);
+            return false;
         }
     }
 
