@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.millrace.text.Quote;
+import io.millrace.text.Utf8Text;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
@@ -121,7 +122,7 @@ public final class JsonText {
     }
 
     private static JsonParser open(ObjectReader reader, String text) throws IOException {
-        JsonParser parser = reader.createParser(SchemaLimits.withoutByteOrderMark(text));
+        JsonParser parser = reader.createParser(Utf8Text.withoutByteOrderMark(text));
         if (parser.nextToken() == null) {
             throw new JsonParseException(parser, "it is empty");
         }

@@ -1,5 +1,6 @@
 package io.millrace.schemas.format;
 
+import io.millrace.text.Utf8Text;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
@@ -35,11 +36,7 @@ public final class SchemaLimits {
         if (text.indexOf(0) >= 0) {
             throw new InvalidSchemaException("The schema contains zero bytes, as UTF-16 does. Save it as UTF-8.");
         }
-        return withoutByteOrderMark(text);
-    }
-
-    public static String withoutByteOrderMark(String text) {
-        return text.startsWith("\uFEFF") ? text.substring(1) : text;
+        return Utf8Text.withoutByteOrderMark(text);
     }
 
     private static long size(String text) {
