@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PolicyImport {
     private static final long CONVERSION_STEPS = 100_000_000;
+
+    /** One count waits only about 3 s, which an election or the creation of a new queue's partition can exceed. */
+    private static final int MAX_COUNT_ATTEMPTS = 5;
 
     private final ImportTarget target;
     private final PolicyAdmin admin;
@@ -169,12 +173,7 @@ final class PolicyImport {
             }
         }
         List<PolicyDefinition> wanted = definitions(target.mode == Mode.START ? missing : items);
-        ChangeImpact impact = policies.planPut(caller, wanted);
-        long dropped = impact.dropped() + impact.deadLettered();
-        if (dropped == 0 && impact.removesMessages()) {
-            throw Faults.unavailable(
-                    caller.namespace().resource(), "The messages of a matching queue cannot be counted now.");
-        }
+        long dropped = countRemoved(caller.namespace(), () -> policies.planPut(caller, wanted));
         if (target.mode == Mode.START && dropped > 0) {
             missing.forEach(
                     item -> report(
@@ -187,6 +186,18 @@ final class PolicyImport {
             admin.putAll(caller, wanted);
         }
         return new Result(items.size(), missing.size(), dropped);
+    }
+
+    /** Returns how many messages a plan removes. Zero is returned only if all matching queues were counted. */
+    static long countRemoved(Namespace namespace, Supplier<ChangeImpact> plan) {
+        for (int attempt = 0; attempt < MAX_COUNT_ATTEMPTS; attempt++) {
+            ChangeImpact impact = plan.get();
+            long removed = impact.dropped() + impact.deadLettered();
+            if (removed > 0 || impact.isExact()) {
+                return removed;
+            }
+        }
+        throw Faults.unavailable(namespace.resource(), "The messages of a matching queue cannot be counted now.");
     }
 
     private void report(Item<?> item, Severity severity, String reason) {
