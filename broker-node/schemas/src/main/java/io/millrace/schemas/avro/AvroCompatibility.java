@@ -24,13 +24,22 @@ final class AvroCompatibility extends Comparison {
         if (writer.isUnion()) {
             return all(writer.getTypes(), branch -> compare(reader, branch));
         }
-        List<Schema> branches = reader.isUnion() ? reader.getTypes() : List.of(reader);
         var identity = Equivalence.identity();
         return any(
-                Iterables.filter(branches, branch -> matches(branch, writer)),
+                Iterables.filter(branches(reader, writer), branch -> matches(branch, writer)),
                 branch -> once(List.of(identity.wrap(branch), identity.wrap(writer)), () -> content(branch, writer)),
                 "the reader's type " + AvroEncoder.describe(reader) + " cannot read the writer's type "
                         + AvroEncoder.describe(writer));
+    }
+
+    /** A client reads with the branch that has the writer's full name, even if one from another namespace would fit. */
+    private List<Schema> branches(Schema reader, Schema writer) {
+        if (!reader.isUnion()) {
+            return List.of(reader);
+        }
+        List<Schema> branches = reader.getTypes();
+        Integer index = reader.getIndexNamed(writer.getFullName());
+        return index != null && matches(branches.get(index), writer) ? List.of(branches.get(index)) : branches;
     }
 
     private boolean matches(Schema reader, Schema writer) {

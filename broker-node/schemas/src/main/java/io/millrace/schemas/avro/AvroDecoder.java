@@ -30,7 +30,11 @@ final class AvroDecoder {
     }
 
     void decode(Schema schema) throws IOException {
-        value(schema);
+        if (AvroSchema.hasRawPayload(schema)) {
+            binary(schema, bytes(in.remaining()));
+        } else {
+            value(schema);
+        }
         if (in.hasRemaining()) {
             throw new ProblemException("the value ends after " + in.position() + " of " + in.limit() + " bytes");
         }

@@ -25,15 +25,6 @@ import org.apache.avro.util.internal.Accessor;
 record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDefault) {
     private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
-    /** The branches of a union are tried in this order, so that a value gets the most exact type. */
-    private static final Comparator<Schema> PREFERENCE = Comparator.comparingInt(type -> switch (type.getType()) {
-        case STRING, MAP -> 2;
-        case BYTES, FIXED -> 3;
-        case DOUBLE -> 4;
-        case FLOAT -> 5;
-        default -> type.getLogicalType() == null ? 0 : 1;
-    });
-
     static final class Output extends ByteArrayOutputStream {
         void truncate(int size) {
             count = size;
@@ -46,13 +37,13 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
 
     private static byte[] encode(Schema schema, JsonNode value, Budget budget, boolean isDefault) {
         Output bytes = new Output();
+        var encoder = new AvroEncoder(bytes, EncoderFactory.get().directBinaryEncoder(bytes, null), budget, isDefault);
         try {
-            new AvroEncoder(bytes, EncoderFactory.get().directBinaryEncoder(bytes, null), budget, isDefault)
-                    .value(schema, value);
+            encoder.value(schema, value);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return bytes.toByteArray();
+        return AvroSchema.hasRawPayload(schema) ? encoder.binary(schema, value) : bytes.toByteArray();
     }
 
     static boolean hasValidDefault(Schema.Field field, Budget budget) {
@@ -177,7 +168,10 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
         }
     }
 
-    /** If no branch fits, the value may name one as in Avro's JSON encoding: <code>{"long": 1}</code>. */
+    /**
+     * A default gets the first branch that fits, and any other value the most exact one. If none fits, the value may
+     * name a branch as in Avro's JSON encoding: <code>{"long": 1}</code>.
+     */
     private void union(Schema union, JsonNode value) throws IOException {
         budget.spend(union.getTypes().size());
         int start = bytes.size();
@@ -185,7 +179,7 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
         ProblemException closest = null;
         for (Schema branch : union.getTypes().stream()
                 .filter(type -> hasShape(type, value))
-                .sorted(PREFERENCE)
+                .sorted(Comparator.comparingInt(type -> isDefault ? 0 : rank(type, value)))
                 .toList()) {
             try {
                 branch(union, branch.getFullName(), value);
@@ -207,6 +201,18 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
             throw closest == null ? mismatch(union, value) : closest;
         }
         branch(union, name, value.get(name));
+    }
+
+    /** Returns a lower number for a type that represents the value more exactly, such as a record without defaults. */
+    private static int rank(Schema type, JsonNode value) {
+        return switch (type.getType()) {
+            case RECORD -> type.getFields().size() == value.size() ? 0 : 1;
+            case STRING, MAP -> 2;
+            case BYTES, FIXED -> 3;
+            case DOUBLE -> 4;
+            case FLOAT -> 5;
+            default -> type.getLogicalType() == null ? 0 : 1;
+        };
     }
 
     private void branch(Schema union, String name, JsonNode value) throws IOException {

@@ -46,6 +46,11 @@ public final class AvroSchema implements ParsedSchema {
         return parsed;
     }
 
+    /** If the whole schema is {@code bytes}, Confluent's serializers write the value without its length. */
+    static boolean hasRawPayload(Schema schema) {
+        return schema.getType() == Schema.Type.BYTES;
+    }
+
     @Override
     public String canonicalText() {
         return canonicalText;

@@ -1,7 +1,9 @@
 package io.millrace.schemas.avro;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.DoubleNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.primitives.Doubles;
 import io.millrace.schemas.format.InvalidSchemaException;
 import io.millrace.schemas.format.JsonText;
 import io.millrace.schemas.format.ProblemException;
@@ -92,11 +94,12 @@ record AvroTypes(Map<String, Schema> named, String namespace) {
         String name = text(node, "name");
         try {
             String order = node.path("order").asText("ascending").toUpperCase(Locale.ROOT);
+            Schema type = type(node.path("type"));
             Schema.Field field = Accessor.createField(
                     name,
-                    type(node.path("type")),
+                    type,
                     node.path("doc").textValue(),
-                    node.get("default"),
+                    node.has("default") ? defaultValue(type, node.get("default")) : null,
                     false,
                     Schema.Field.Order.valueOf(order));
             strings(node, "aliases").forEach(field::addAlias);
@@ -104,6 +107,13 @@ record AvroTypes(Map<String, Schema> named, String namespace) {
         } catch (RuntimeException e) {
             throw asProblem(e).within(name);
         }
+    }
+
+    /** Like the library's parser, this method accepts a floating-point default in quotes. */
+    private static JsonNode defaultValue(Schema type, JsonNode given) {
+        boolean isFloating = type.getType() == Schema.Type.FLOAT || type.getType() == Schema.Type.DOUBLE;
+        Double number = isFloating && given.isTextual() ? Doubles.tryParse(given.asText()) : null;
+        return number != null && Double.isFinite(number) ? DoubleNode.valueOf(number) : given;
     }
 
     private String fullName(JsonNode node) {

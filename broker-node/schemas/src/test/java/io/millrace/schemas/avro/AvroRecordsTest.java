@@ -53,7 +53,8 @@ final class AvroRecordsTest {
             'int' | ffffffff0f | -2147483648
             'float' | cdcccc3d | 0.1
             'float' | 0000c07f | 'NaN'
-            'bytes' | 04fffe | '//4='
+            'bytes' | 04fffe | 'BP/+'
+            ['bytes'] | 0004fffe | '//4='
             ['null','string'] | 0204c3bc | 'ü'
             ['double','long'] | 0202 | 1
             ['bytes','string'] | 020861626364 | 'abcd'
@@ -65,7 +66,7 @@ final class AvroRecordsTest {
             {'type':'long','logicalType':'timestamp-millis'} | feffffffffffffffff01 | '+292278994-08-17T07:12:55.807Z'
             {'type':'long','logicalType':'local-timestamp-nanos'} | 02 | '1970-01-01T00:00:00.000000001'
             {'type':'string','logicalType':'date'} | 0261 | 'a'
-            {'type':'bytes','logicalType':'decimal','precision':9,'scale':9} | 020a | 0.000000010
+            {'type':'bytes','logicalType':'decimal','precision':9,'scale':9} | 0a | 0.000000010
             {'type':'fixed','name':'F','size':3,'logicalType':'decimal','precision':4,'scale':2} | ffff9c | -1.00
             """)
     void aValueHasOneFormInBothDirections(String type, String hex, String value) throws Exception {
@@ -87,6 +88,20 @@ final class AvroRecordsTest {
     void aValueCanNameItsBranch() throws Exception {
         AvroSchema schema = parse("[" + record("x.Opened", "") + "," + record("x.Closed", "") + "]");
         assertThat(schema.encode(json("{'x.Closed':{}}"), null)).containsExactly(2);
+    }
+
+    @Test
+    void aRecordThatNeedsNoDefaultsIsPreferred() throws Exception {
+        String id = "{'name':'id','type':'int'}";
+        AvroSchema schema = parse("[" + record("Updated", id + ",{'name':'n','type':'int','default':0}") + ","
+                + record("Deleted", id) + "]");
+        assertThat(schema.encode(json("{'id':3}"), null)).containsExactly(2, 6);
+    }
+
+    @Test
+    void aDefaultGetsTheFirstBranchThatFits() throws Exception {
+        AvroSchema schema = parse(record("R", "{'name':'f','type':['bytes','string'],'default':'a'}"));
+        assertThat(schema.encode("{}", null)).containsExactly(0, 2, 'a');
     }
 
     @Test

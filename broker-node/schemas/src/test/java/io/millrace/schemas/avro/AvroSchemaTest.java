@@ -150,6 +150,24 @@ final class AvroSchemaTest {
     }
 
     @Test
+    void aBranchFromAnotherNamespaceDoesNotHideAnIncompatibility() throws Exception {
+        String union = "[" + record("a.Event", "") + "," + record("b.Event", "{'name':'id','type':'long'}") + "]";
+        assertThat(parse(union.replace("long", "string")).incompatibilitiesWith(parse(union)))
+                .singleElement()
+                .asString()
+                .contains("'id'");
+    }
+
+    @Test
+    void aFloatingPointDefaultMayHaveQuotes() throws Exception {
+        String text =
+                record("R", "{'name':'a','type':'double','default':'0.5'},{'name':'b','type':'float','default':'NaN'}");
+        assertThat(parse(text).canonicalText())
+                .isEqualTo(new Schema.Parser().parse(text).toString());
+        assertThat(parse(text).incompatibilitiesWith(parse(record("R", "")))).isEmpty();
+    }
+
+    @Test
     void aSharedTypeIsComparedOnce() throws Exception {
         assertThat(parse(doubling("int", 31)).incompatibilitiesWith(parse(doubling("long", 31))))
                 .hasSize(10)
