@@ -140,7 +140,7 @@ final class JsonCompatibility extends Comparison {
                                 writer.get(key).map(JsonNode::decimalValue),
                                 Stream.of(BigDecimal.ONE)
                                         .filter(one -> !writer.types().contains("number")))
-                        .anyMatch(step -> step.remainder(limit).signum() == 0);
+                        .anyMatch(step -> isMultiple(step, limit));
             case "minimum", "exclusiveMinimum" ->
                 has(writer, "exclusiveMinimum", limit, 1, true)
                         || has(writer, "minimum", limit, 1, key.equals("minimum"));
@@ -152,13 +152,18 @@ final class JsonCompatibility extends Comparison {
         };
     }
 
+    private boolean isMultiple(BigDecimal number, BigDecimal divisor) {
+        long digits = (long) number.precision() + divisor.precision() + Math.abs(number.scale() - divisor.scale());
+        budget.spend(digits + digits * digits / 100);
+        return number.remainder(divisor).signum() == 0;
+    }
+
     /** Returns whether the writer has a bound above the limit (side 1) or below it (side -1). */
     private static boolean has(Intersection writer, String bound, BigDecimal limit, int side, boolean orEqual) {
         return writer.get(bound).anyMatch(value -> side * value.decimalValue().compareTo(limit) >= (orEqual ? 0 : 1));
     }
 
     private List<Problem> alternatives(String key, List<Subschema> choices, Intersection writer) {
-
         List<Subschema> possible = choices.stream()
                 .filter(choice -> !isEmpty(writer.and(choice), DISCRIMINATOR_DEPTH))
                 .toList();

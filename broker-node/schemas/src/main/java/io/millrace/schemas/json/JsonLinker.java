@@ -99,6 +99,9 @@ final class JsonLinker {
         for (Map.Entry<String, JsonNode> entry : node.properties()) {
             keyword(entry.getKey(), place.child(entry.getKey(), entry.getValue()), place, schema.keywords);
         }
+        Stream.of("const", "enum", "multipleOf")
+                .filter(schema.keywords::has)
+                .forEach(key -> schema.keywords.set(key, JsonValidator.withDecimals(schema.get(key))));
         modernize(schema.keywords);
         if (place.isOnlyRef()) {
             schema.keywords.removeAll();

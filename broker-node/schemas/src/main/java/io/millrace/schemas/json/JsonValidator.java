@@ -1,10 +1,14 @@
 package io.millrace.schemas.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.DecimalNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.networknt.schema.ExecutionConfig;
 import com.networknt.schema.ExecutionContext;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaContext;
+import com.networknt.schema.SchemaException;
 import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SchemaRegistryConfig;
@@ -42,11 +46,25 @@ final class JsonValidator extends ExecutionContext {
         this.budget = budget;
         this.patterns = new Patterns(budget);
         SchemaRegistryConfig config = SchemaRegistryConfig.builder()
-                .regularExpressionFactory(expression -> text -> patterns.matches(expression, text))
+                .regularExpressionFactory(expression -> text -> matches(expression, text))
                 .build();
         this.library = SchemaRegistry.withDialect(DIALECT, builder -> builder.schemaRegistryConfig(config));
     }
 
+    /** Returns a copy whose numbers are all decimals. The library rounds large integers, and distinguishes 1 from 1.0. */
+    static JsonNode withDecimals(JsonNode value) {
+        if (value instanceof ArrayNode array) {
+            return array.arrayNode()
+                    .addAll(array.valueStream().map(JsonValidator::withDecimals).toList());
+        } else if (value instanceof ObjectNode object) {
+            ObjectNode copy = object.objectNode();
+            object.forEachEntry((key, item) -> copy.set(key, withDecimals(item)));
+            return copy;
+        }
+        return value.isNumber() ? DecimalNode.valueOf(value.decimalValue()) : value;
+    }
+
+    /** The value must be a result of {@link #withDecimals}. */
     boolean accepts(Subschema schema, JsonNode value) {
         setErrors(new ArrayList<>());
         getAnnotations().asMap().clear();
@@ -54,13 +72,15 @@ final class JsonValidator extends ExecutionContext {
             prepare(schema, value).validate(this, value);
         } catch (ProblemException e) {
             throw at(current, e);
+        } catch (SchemaException e) {
+            throw e.getCause() instanceof ProblemException problem ? at(current, problem) : e;
         }
         return getErrors().isEmpty();
     }
 
     /** Throws the most deeply nested violation, if there is one. */
     void check(Subschema schema, JsonNode value) {
-        if (!accepts(schema, value)) {
+        if (!accepts(schema, withDecimals(value))) {
             var error = Collections.max(
                     getErrors(),
                     Comparator.comparingInt(each -> each.getInstanceLocation().getNameCount()));
@@ -77,6 +97,15 @@ final class JsonValidator extends ExecutionContext {
         super.addError(error);
     }
 
+    private boolean matches(String expression, String text) {
+        try {
+            return patterns.matches(expression, text);
+        } catch (ProblemException e) {
+            // The library would log any other exception as an error.
+            throw new SchemaException(e);
+        }
+    }
+
     private static ProblemException at(@Nullable NodePath path, ProblemException problem) {
         if (path == null || path.getParent() == null) {
             return problem;
@@ -87,7 +116,7 @@ final class JsonValidator extends ExecutionContext {
 
     private Schema prepare(Subschema schema, JsonNode value) {
         boolean isDeep = schema.keywords.has("enum") || schema.keywords.has("uniqueItems");
-        budget.spend(8 + schema.cost() + cost(value, isDeep));
+        budget.spend(8 + schema.cost() + cost(value, isDeep) + cost(schema.get("multipleOf"), false));
         if (schema.get("uniqueItems").asBoolean()) {
             Map<Integer, Long> collisions = new HashMap<>();
             value.forEach(item -> budget.spend(collisions.merge(item.hashCode(), 1L, Long::sum) / 8));

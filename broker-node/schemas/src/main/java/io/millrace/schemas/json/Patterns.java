@@ -18,7 +18,7 @@ final class Patterns {
         this.budget = budget;
     }
 
-    /** Also accepts expressions that only clients can match, such as those with lookahead. */
+    /** Returns whether the syntax is valid, even if only clients can match the expression, as with lookahead. */
     boolean isValid(String expression) {
         try {
             // The empty alternative disables an optimization of literals that takes quadratic time.
@@ -51,7 +51,8 @@ final class Patterns {
             budget.spend(10L * (pattern.programSize() + re2.length()));
             return pattern;
         } catch (PatternSyntaxException e) {
-            throw new ProblemException(failure + "is not in RE2 syntax, which has no lookaround or backreferences");
+            throw new ProblemException(
+                    failure + "is not in RE2 syntax, which has no lookaround, backreferences or counts above 1000");
         }
     }
 }

@@ -96,6 +96,15 @@ final class JsonSchemaCompatibilityTest {
                 .contains("nesting exceeds");
     }
 
+    @Test
+    void longDivisionsCountAsWork() throws Exception {
+        JsonSchema writer = parse("{'allOf':[" + "{'multipleOf':1e999},".repeat(100) + "{}]}");
+        assertThat(parse("{'multipleOf':3e-999}").incompatibilitiesWith(writer))
+                .singleElement()
+                .asString()
+                .contains("too complex");
+    }
+
     @Seeds(4)
     @AlsoNightly
     void aCompatibleReaderAcceptsEveryValueOfTheWriter(long seed) throws Exception {

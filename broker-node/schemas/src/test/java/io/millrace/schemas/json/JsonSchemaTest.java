@@ -111,6 +111,10 @@ final class JsonSchemaTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             {'minimum':1,'exclusiveMinimum':true} | 2 | 1
             {'items':[{'type':'string'}],'additionalItems':false} | ['a'] | ['a','b']
+            {'multipleOf':3} | 9007199254740993 | 9007199254740997
+            {'uniqueItems':true} | [9007199254740992,9007199254740993] | [1,1.0]
+            {'const':{'a':[1]}} | {'a':[1.0]} | {'a':[1.5]}
+            {'type':'integer','maximum':9007199254740992} | 9007199254740992 | 9007199254740993
             {'dependencies':{'a':['b']}} | {'b':1} | {'a':1}
             {'$schema':'draft-07','$ref':'#/a%20b','a b':{'minimum':1},'maximum':1} | 2 | 0
             {'$schema':'draft-07','items':{'$id':'x','$ref':'#/a'},'a':{'minimum':1}} | [1] | [0]
@@ -120,6 +124,11 @@ final class JsonSchemaTest {
     void theKeywordsOfEachDraftApply(String text, String valid, String invalid) throws Exception {
         assertThat(parse(text).encode(json(valid), null)).hasSize(valid.length());
         assertThatThrownBy(() -> parse(text).encode(json(invalid), null)).isInstanceOf(InvalidDataException.class);
+    }
+
+    @Test
+    void anIntegerBeyondTheRangeOfADoubleIsValidated() throws Exception {
+        assertThat(parse("{'multipleOf':2}").encode("2".repeat(400), null)).hasSize(400);
     }
 
     @Test
