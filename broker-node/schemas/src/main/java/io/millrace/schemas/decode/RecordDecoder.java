@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes the keys and values of one call with the schemas that its caller may read. Only the first unknown ID causes a
- * catch-up with the registry, since any binary data can look like an ID. Used by one thread at a time.
+ * catch-up with the registry, since any binary data can look like an ID. Only one thread may use it at a time.
  */
 public final class RecordDecoder {
     private static final JsonFactory JSON = JsonFactory.builder()
@@ -74,7 +74,7 @@ public final class RecordDecoder {
         return outputBytes;
     }
 
-    /** As {@link #value}, but also returns null for eight bytes that do not decode, which are usually an integer. */
+    /** Works like {@link #value}, but also returns null for eight bytes that do not decode, which are usually an integer. */
     public @Nullable Decoded key(byte @Nullable [] key) {
         Decoded decoded = value(key);
         return key != null && key.length == Long.BYTES && decoded != null && decoded.json() == null ? null : decoded;

@@ -49,7 +49,7 @@ public abstract class Comparison {
         return problems;
     }
 
-    /** Returns the first problems of all items. */
+    /** Checks the items in order, and returns their problems. It stops when there are enough to report. */
     protected final <T> List<Problem> all(Iterable<T> items, Function<T, List<Problem>> check) {
         List<Problem> problems = new ArrayList<>();
         for (var rest = items.iterator(); rest.hasNext() && problems.size() < MAX_PROBLEMS; ) {
@@ -59,7 +59,10 @@ public abstract class Comparison {
         return problems;
     }
 
-    /** Returns no problems if one item has none, and otherwise those of the closest item, or the reason if there is no item. */
+    /**
+     * Returns the problems of the item that has the fewest, so the result is empty if one item passes. If there are no
+     * items, the given reason is the problem.
+     */
     protected final <T> List<Problem> any(Iterable<T> items, Function<T, List<Problem>> check, String reason) {
         List<Problem> closest = null;
         for (T item : items) {

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A valid schema with its references. Immutable and thread safe. A <em>payload</em> is the part of a key or value that
+ * A valid schema with its references. It is immutable and thread safe. A <em>payload</em> is the part of a key or value that
  * follows the schema ID. For Protobuf, it begins with the message indexes.
  */
 public interface ParsedSchema {

@@ -1,6 +1,6 @@
 package io.millrace.schemas.format;
 
-/** Ends a recursive traversal, and collects the path of the field while the stack unwinds. It stays within a format. */
+/** Ends a recursive traversal, and collects the path of the field while the stack unwinds. Each format converts it to a checked exception or a message. */
 public final class ProblemException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

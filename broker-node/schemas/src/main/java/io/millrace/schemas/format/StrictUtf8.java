@@ -22,9 +22,13 @@ public final class StrictUtf8 {
     }
 
     public static byte[] bytes(String text) {
+        return checked(text).getBytes(StandardCharsets.UTF_8);
+    }
+
+    public static String checked(String text) {
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
             throw new ProblemException("the text has half of a surrogate pair");
         }
-        return text.getBytes(StandardCharsets.UTF_8);
+        return text;
     }
 }

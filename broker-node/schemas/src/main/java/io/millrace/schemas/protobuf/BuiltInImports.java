@@ -25,7 +25,7 @@ final class BuiltInImports {
             message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; }""";
     private static final Pattern GOOGLE = Pattern.compile("google/(protobuf|type)/[a-z_]+\\.proto");
 
-    /** Contains only files that exist, so its size is bounded. */
+    /** This cache contains only files that exist, so its size is bounded. */
     private static final Map<String, FileDescriptor> LINKED =
             new ConcurrentHashMap<>(Map.of("google/protobuf/descriptor.proto", DescriptorProtos.getDescriptor()));
 

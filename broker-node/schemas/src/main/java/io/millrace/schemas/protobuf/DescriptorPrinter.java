@@ -23,7 +23,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Prints a linked file as ASCII text, with full type names. Messages keep their order, also relative to the entry types of
+ * Prints a linked file as text, with full type names. Messages keep their order, also relative to the entry types of
  * map fields, because records identify them by index.
  */
 final class DescriptorPrinter {
@@ -54,7 +54,7 @@ final class DescriptorPrinter {
         file.getMessageTypes().forEach(this::message);
         enumsAndExtensions(file.getEnumTypes(), file.getExtensions());
         ordered(file.getServices(), ServiceDescriptor::getName).forEach(this::service);
-        return out.toString();
+        return ProtoText.withUnicode(out.toString());
     }
 
     private void message(Descriptor message) {

@@ -25,7 +25,7 @@ import java.util.function.BiConsumer;
 
 /**
  * Resolves the imports, type names and options of a schema and its references, and validates them. An invalid file causes
- * an IllegalArgumentException. Used by one thread.
+ * an IllegalArgumentException. Only one thread may use an instance.
  */
 final class Linker {
     static final int MAX_FIELD_NUMBER = (1 << 29) - 1;
@@ -40,7 +40,10 @@ final class Linker {
 
     /** Links a file that later ones can import. */
     void addReference(String name, FileDescriptorProto.Builder file) {
-        files.put(name, link(file.setName(name)));
+        FileDescriptor linked = link(file.setName(name));
+        files.put(name, linked);
+        // Later files extend the messages of the final descriptor, so the options must use those and not the draft's.
+        index(linked.getMessageTypes(), linked.getExtensions());
     }
 
     FileDescriptor link(FileDescriptorProto.Builder file) {
@@ -106,7 +109,7 @@ final class Linker {
         }
     }
 
-    /** Calls the action with each declaration and its full name, from the inside out. Refuses long names. */
+    /** Calls the action with each declaration and its full name, from the inside out. It refuses names that are too long. */
     private static void visit(Message.Builder declaration, String name, BiConsumer<Message.Builder, String> action) {
         checkArgument(
                 name.length() <= MAX_NAME_LENGTH, "a name has more than %s characters: %s", MAX_NAME_LENGTH, name);

@@ -20,7 +20,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The messages of a file, by name and by the indexes at the start of a payload. Immutable. */
+/** The messages of a file, by name and by the indexes at the start of a payload. An instance is immutable. */
 final class Messages {
     /** A message type that a payload may have, and the bytes that follow its indexes. */
     record Candidate(Descriptor type, ByteString body) {}

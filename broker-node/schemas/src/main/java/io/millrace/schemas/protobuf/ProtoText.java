@@ -28,6 +28,7 @@ final class ProtoText {
     private static final Pattern TOKEN = Pattern.compile("(?s)//[^\n]*+|/\\*.*?\\*/"
             + "|\"(?:[^\"\\\\\n]++|\\\\.)*+\"|'(?:[^'\\\\\n]++|\\\\.)*+'|\\d[\\w.+-]*+|\\w++|\\S");
     private static final Pattern HEX_OR_OCTAL = Pattern.compile("0[xX]\\p{XDigit}{1,15}|0[0-7]{1,20}");
+    private static final Pattern ESCAPES = Pattern.compile("\\\\\\\\|((?:\\\\[23][0-7][0-7])++)");
 
     private int depth;
     private int openLists;
@@ -82,6 +83,16 @@ final class ProtoText {
 
     static String quote(ByteString bytes) {
         return '"' + TextFormat.escapeBytes(bytes) + '"';
+    }
+
+    /** Replaces escaped UTF-8 with its characters, because clients that use Wire read each escape as one character. */
+    static String withUnicode(String text) {
+        return ESCAPES.matcher(text).replaceAll(escapes -> {
+            String octal = escapes.group(1);
+            return octal != null && bytes(octal.translateEscapes()).isValidUtf8()
+                    ? bytes(octal.translateEscapes()).toStringUtf8()
+                    : "$0";
+        });
     }
 
     /** Returns the bytes of a string that Wire has read from a prepared text. */

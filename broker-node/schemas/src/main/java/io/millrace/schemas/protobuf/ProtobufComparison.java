@@ -15,7 +15,7 @@ import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the reasons why one schema cannot read the records of another. Fields are matched by number. Used once. */
+/** Finds the reasons why one schema cannot read the records of another. Fields are matched by number. An instance makes one comparison. */
 final class ProtobufComparison {
     private static final int MAX_REASONS = 10;
 

@@ -152,7 +152,7 @@ final class ProtobufDecoder {
                 json.writeNumber(JsonForm.checked(decimal).toPlainString());
             }
             case VALUE -> {
-                if (fields.isEmpty() || fields.containsKey(type.findFieldByName("null_value"))) {
+                if (fields.isEmpty()) {
                     json.writeNull();
                 } else {
                     field(fields.keySet().iterator().next(), fields);
@@ -233,7 +233,9 @@ final class ProtobufDecoder {
             case ENUM -> {
                 Object symbol =
                         value instanceof Integer number ? field.getEnumType().findValueByNumber(number) : value;
-                if (symbol instanceof EnumValueDescriptor known) {
+                if (Types.isNullValue(field)) {
+                    json.writeNull();
+                } else if (symbol instanceof EnumValueDescriptor known) {
                     json.writeString(known.getName());
                 } else {
                     json.writeNumber((int) value);

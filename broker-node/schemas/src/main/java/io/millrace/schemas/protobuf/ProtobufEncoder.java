@@ -19,15 +19,23 @@ import com.google.protobuf.util.Timestamps;
 import io.millrace.schemas.format.Budget;
 import io.millrace.schemas.format.InvalidDataException;
 import io.millrace.schemas.format.ProblemException;
+import io.millrace.schemas.format.StrictUtf8;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 
 /** Converts one JSON value to a payload. It also accepts the JSON names of fields, and numbers in quotes. */
 final class ProtobufEncoder {
+    /** The parsers of the JDK and of protobuf-java would ignore the end of "5d", and digits beyond nanoseconds. */
+    private static final Pattern NUMBER = Pattern.compile("[-+.\\d]{1,1000}+([eE][-+]?\\d{1,3})?|NaN|-?Infinity");
+
+    private static final Pattern DURATION = Pattern.compile("-?\\d++(\\.\\d{1,9})?s");
+
     private final Budget budget = JsonForm.budget();
 
     byte[] encode(Descriptor type, JsonNode json) throws InvalidDataException {
@@ -45,14 +53,15 @@ final class ProtobufEncoder {
         switch (JsonForm.of(type)) {
             case OBJECT -> object(message, json);
             case WRAPPER -> field(message, type.findFieldByNumber(1), json);
-            case VALUE -> field(message, type.findFieldByName(kind(json)), json.isNull() ? IntNode.valueOf(0) : json);
+            case VALUE -> field(message, type.findFieldByName(kind(json)), json);
             case TIMESTAMP -> {
                 Instant time = expect("a time such as 2030-01-31T12:00:00Z", () -> Instant.parse(json.asText()));
                 require(Timestamps.isValid(time.getEpochSecond(), time.getNano()), "the time is out of range");
                 fill(message, time.getEpochSecond(), time.getNano());
             }
             case DURATION -> {
-                var duration = expect("a duration such as 1.5s", () -> Durations.parse(json.asText()));
+                var duration =
+                        expect("a duration such as 1.5s", () -> Durations.parse(matching(DURATION, json.asText())));
                 fill(message, duration.getSeconds(), duration.getNanos());
             }
             case DECIMAL -> {
@@ -95,7 +104,7 @@ final class ProtobufEncoder {
             boolean usesJsonName = !json.has(field.getName()) && Options.field(message, field.getJsonName()) == null;
             JsonNode value = rest.remove(usesJsonName ? field.getJsonName() : field.getName());
             try {
-                if (value == null || (value.isNull() && !Types.typeName(field).equals("google.protobuf.Value"))) {
+                if (value == null || (value.isNull() && !storesNull(field))) {
                     require(!field.isRequired(), "the required field is missing");
                 } else {
                     var oneof = field.getContainingOneof();
@@ -110,6 +119,12 @@ final class ProtobufEncoder {
             throw new ProblemException("the field is unknown, or given twice")
                     .within(rest.keySet().iterator().next());
         }
+    }
+
+    /** For all other fields, null means that the field is not set. */
+    private static boolean storesNull(FieldDescriptor field) {
+        return !field.isRepeated()
+                && (Types.isNullValue(field) || Types.typeName(field).equals("google.protobuf.Value"));
     }
 
     private void field(Message.Builder message, FieldDescriptor field, JsonNode json) {
@@ -145,20 +160,33 @@ final class ProtobufEncoder {
                 || (field.getJavaType() != JavaType.STRING && field.getJavaType() != JavaType.BYTE_STRING));
         checkArgument(field.getJavaType() != JavaType.BOOLEAN || text.equals("true") || text.equals("false"));
         Object value = switch (field.getType()) {
-            case INT32, SINT32, SFIXED32 -> Integer.parseInt(text);
-            case INT64, SINT64, SFIXED64 -> Long.parseLong(text);
-            case UINT32, FIXED32 -> Integer.parseUnsignedInt(text);
-            case UINT64, FIXED64 -> Long.parseUnsignedLong(text);
-            case FLOAT -> Float.parseFloat(text);
-            case DOUBLE -> Double.parseDouble(text);
+            case INT32, SINT32, SFIXED32 -> Integer.parseInt(integer(text));
+            case INT64, SINT64, SFIXED64 -> Long.parseLong(integer(text));
+            case UINT32, FIXED32 -> Integer.parseUnsignedInt(integer(text));
+            case UINT64, FIXED64 -> Long.parseUnsignedLong(integer(text));
+            case FLOAT -> Float.parseFloat(matching(NUMBER, text));
+            case DOUBLE -> Double.parseDouble(matching(NUMBER, text));
             case BOOL -> text.equals("true");
-            case BYTES -> ByteString.copyFrom(Base64.getDecoder().decode(text));
-            case ENUM -> symbol(field.getEnumType(), json);
-            default -> text;
+            case BYTES ->
+                ByteString.copyFrom(
+                        Base64.getDecoder().decode(text.replace('-', '+').replace('_', '/')));
+            case ENUM ->
+                symbol(field.getEnumType(), json.isNull() && Types.isNullValue(field) ? IntNode.valueOf(0) : json);
+            default -> StrictUtf8.checked(text);
         };
         checkArgument(!(value instanceof Number number && Double.isInfinite(number.doubleValue()))
                 || text.endsWith("Infinity"));
         return value;
+    }
+
+    /** Returns the digits of an integer that may be written as 1.0 or 1e3. */
+    private static String integer(String text) {
+        return new BigDecimal(matching(NUMBER, text)).toBigIntegerExact().toString();
+    }
+
+    private static String matching(Pattern syntax, String text) {
+        checkArgument(syntax.matcher(text).matches());
+        return text;
     }
 
     private static EnumValueDescriptor symbol(EnumDescriptor type, JsonNode json) {
@@ -172,6 +200,8 @@ final class ProtobufEncoder {
     private static <T> T expect(String expected, Callable<T> parser) {
         try {
             return parser.call();
+        } catch (ProblemException e) {
+            throw e;
         } catch (Exception e) {
             throw new ProblemException("expected " + expected);
         }

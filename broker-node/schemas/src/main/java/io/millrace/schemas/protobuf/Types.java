@@ -22,6 +22,10 @@ final class Types {
         return message.getFullName().substring(prefix.isEmpty() ? 0 : prefix.length() + 1);
     }
 
+    static boolean isNullValue(FieldDescriptor field) {
+        return typeName(field).equals("google.protobuf.NullValue");
+    }
+
     static boolean isEntry(Descriptor message) {
         return message.getOptions().getMapEntry();
     }

@@ -51,6 +51,20 @@ final class ProtobufRecordsTest {
         assertThat(parse(Protos.ORDER).encode(json, "shop.Order")).asHexString().isEqualTo("000805220201002A00");
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            int32                              | 1.0     | 1
+            uint64                             | "1e3"   | 1000
+            bytes                              | "-_8"   | "+/8="
+            optional google.protobuf.NullValue | null    | null
+            repeated google.protobuf.Value     | null    | []
+            """)
+    void acceptsTheVariantsOfTheJsonMapping(String type, String given, String shown) throws Exception {
+        ParsedSchema schema = proto3("import 'google/protobuf/struct.proto'; message M { " + type + " f = 1; }");
+        assertThat(Payloads.decode(schema, schema.encode(json("{'f':" + given + "}"), null)))
+                .isEqualTo(json("{'f':" + shown + "}"));
+    }
+
     @Test
     void laterValuesReplaceEarlierOnesAndMessagesAreMerged() throws Exception {
         ParsedSchema schema =
@@ -108,6 +122,11 @@ final class ProtobufRecordsTest {
             {"card":1,"cash":true} | Field 'cash': another field of its oneof
             {"at":"today"}         | Field 'at': expected a time
             {"weight":1e50}        | Field 'weight': expected a value of type float
+            {"weight":"5d"}        | Field 'weight': expected a value of type float
+            {"order_id":1.5}       | Field 'order_id': expected a value of type uint64
+            {"card":"1e999999999"} | Field 'card': expected a value of type fixed32
+            {"name":"\\ud800"}     | Field 'name': the text has half
+            {"wait":"0.0000000019s"} | Field 'wait': expected a duration
             {"price":1e900}        | Field 'price': the decimal
             """)
     void invalidJsonNamesTheField(String json, String reason) {

@@ -90,8 +90,7 @@ final class ProtobufSchemaTest {
     void literalsMeanTheSameAsInProtoc() throws Exception {
         String text =
                 "message M { optional double a = 010 [default = 1e+3]; optional string b = 0x10 [default = 'ü' '\\u00fc//']; }";
-        assertThat(parse(text).canonicalText())
-                .contains("a = 8 [default = 1000.0]", "b = 16 [default = \"\\303\\274\\303\\274//\"]");
+        assertThat(parse(text).canonicalText()).contains("a = 8 [default = 1000.0]", "b = 16 [default = \"üü//\"]");
     }
 
     @Test
@@ -140,6 +139,21 @@ final class ProtobufSchemaTest {
         ParsedSchema schema = ProtobufSchema.parse(Protos.ORDER, references);
         assertThat(Payloads.decode(schema, schema.encode(Protos.ORDER_JSON, null)))
                 .isEqualTo(Protos.ORDER_JSON);
+    }
+
+    @Test
+    void anOptionFromAReferenceCanBeExtended() throws Exception {
+        Map<String, String> references = Map.of("rules.proto", """
+                import 'google/protobuf/descriptor.proto';
+                message Rules { extensions 10 to max; }
+                extend google.protobuf.FieldOptions { optional Rules rules = 5000; }""");
+        ParsedSchema schema = ProtobufSchema.parse("""
+                import 'rules.proto';
+                extend Rules { optional bool even = 10; }
+                message M { optional int32 a = 1 [(rules).(even) = true]; }""", references);
+        assertThat(ProtobufSchema.parse(schema.serializedText(), references).canonicalText())
+                .contains("(rules) = { [even]: true }")
+                .isEqualTo(schema.canonicalText());
     }
 
     @Test

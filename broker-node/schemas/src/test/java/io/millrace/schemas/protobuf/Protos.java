@@ -57,7 +57,7 @@ final class Protos {
               reserved "gone";
               extensions 100 to max;
               required uint32 id = 1 [default = 4294967295, json_name = "ID"];
-              optional string name = 2 [default = "\\303\\274\\n\\"", (old.rule) = { id: 1 sizes: 2 sizes: 3 }];
+              optional string name = 2 [default = "ü\\\\303\\\\274\\n\\"", (old.rule) = { id: 1 sizes: 2 sizes: 3 }];
               optional bytes raw = 3 [default = "\\000\\377"];
               optional double limit = 4 [default = -inf];
               repeated int32 sizes = 5 [packed = true];
