@@ -211,7 +211,8 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
             case BYTES, FIXED -> 3;
             case DOUBLE -> 4;
             case FLOAT -> 5;
-            default -> type.getLogicalType() == null ? 0 : 1;
+            case INT, LONG -> value.isFloatingPointNumber() ? 6 : type.getLogicalType() == null ? 0 : 1;
+            default -> 0;
         };
     }
 

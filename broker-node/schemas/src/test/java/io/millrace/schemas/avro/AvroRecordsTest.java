@@ -56,6 +56,7 @@ final class AvroRecordsTest {
             'bytes' | 04fffe | 'BP/+'
             ['bytes'] | 0004fffe | '//4='
             ['null','string'] | 0204c3bc | 'ü'
+            ['long','double'] | 020000000000000040 | 2.0
             ['double','long'] | 0202 | 1
             ['bytes','string'] | 020861626364 | 'abcd'
             {'type':'array','items':'null'} | 0400 | [null,null]
