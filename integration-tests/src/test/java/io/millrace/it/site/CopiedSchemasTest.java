@@ -85,8 +85,9 @@ final class CopiedSchemasTest {
             BackupSteps.restore(BackupSteps.awaitBackups(site.client()), Restore.cluster());
             assertThat(versions(site)).isEqualTo(expected);
             assertThat(register(site.client(), "invoices", 1)).isOne();
-            assertThat(register(site.client(), "orders", 5)).isEqualTo(100_004);
-            assertThat(register(site.client(), "orders", 6)).isEqualTo(100_005);
+            int next = register(site.client(), "orders", 5);
+assertThat(next).isGreaterThan(100_003);
+            assertThat(register(site.client(), "orders", 6)).isEqualTo(next + 1);
         }
     }
 
@@ -137,11 +138,27 @@ final class CopiedSchemasTest {
 
             site.replace();
             BackupSteps.restore(BackupSteps.awaitBackups(site.client()), Restore.cluster());
-            assertThat(register(site.client(), "orders", 2)).isEqualTo(100_018);
+            assertThat(register(site.client(), "orders", 2)).isGreaterThan(100_017);
         }
     }
 
-    private static ProducerRecord foreignRecord(int version, int id) {
+    @Test
+@Nightly
+void aRestoreSkipsIdsAlthoughItsBackupIsOlderThanTheRegistry() throws IOException {
+String store = "object-store.url=" + Files.createDirectory(home.resolve("store"));
+try (LocalSite site = new LocalSite(home, "east", SHARDS, "backup.interval=1d", store)) {
+site.admin().createTopic(NewTopic.of("orders", 1));
+BackupSteps.awaitBackups(site.client()).create();
+assertThat(register(site.client(), "lost", 1)).isOne();
+site.replace();
+BackupSteps.restore(BackupSteps.awaitBackups(site.client()), Restore.cluster());
+int next = register(site.client(), "orders", 2);
+assertThat(next).isGreaterThan(100_000);
+assertThat(register(site.client(), "orders", 3)).isEqualTo(next + 1);
+}
+}
+
+private static ProducerRecord foreignRecord(int version, int id) {
         String common = "{\"subject\":\"orders-value\",\"version\":" + version;
         String key = common + ",\"keytype\":\"SCHEMA\",\"magic\":1}";
         String value = common + ",\"id\":" + id + ",\"deleted\":false,\"schema\":\""
@@ -165,7 +182,8 @@ final class CopiedSchemasTest {
             assertThatThrownBy(() -> register(west.client(), "orders", 2)).hasMessageContaining("mirror");
 
             west.failOver(east);
-            assertThat(register(west.client(), "orders", 2)).isEqualTo(100_002);
+            int afterFailover = register(west.client(), "orders", 2);
+assertThat(afterFailover).isGreaterThan(100_001);
             west.write(List.of(ProducerRecord.of("orders", value(1, 6))));
             assertThatThrownBy(() -> west.write("orders", "plain text")).hasMessageContaining("schema ID");
 
@@ -175,7 +193,7 @@ final class CopiedSchemasTest {
             west.admin().setReadOnly(TOPIC, true);
             east.promote(west, TOPIC);
             assertThat(versions(east)).hasSize(2).isEqualTo(versions(west));
-            assertThat(register(east.client(), "orders", 3)).isEqualTo(200_003);
+            assertThat(register(east.client(), "orders", 3)).isGreaterThan(afterFailover + 100_000);
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongUnaryOperator;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -32,9 +32,9 @@ public record RegistryChanges(SchemaResolver resolver, long maxHeapBytes) {
     /**
      * The current leader epoch of the topic.
      *
-     * @param skippedIds returns how many IDs may have been lost since the last one was assigned in a given epoch
+     * @param mayHaveLostIds returns whether IDs may have been lost since the last one was assigned in a given epoch
      */
-    public record Epoch(long number, LongUnaryOperator skippedIds) {}
+    public record Epoch(long number, LongPredicate mayHaveLostIds, long nowMillis) {}
 
     private RegistryState state() {
         return resolver.state();
@@ -76,7 +76,7 @@ public record RegistryChanges(SchemaResolver resolver, long maxHeapBytes) {
     /** Returns the epoch to store without an assignment. The old one stays while IDs still have to be skipped. */
     private long keptEpoch(Epoch epoch) {
         long stored = state().content.idEpoch;
-        return epoch.skippedIds().applyAsLong(stored) == 0 ? epoch.number() : stored;
+        return epoch.mayHaveLostIds().test(stored) ? stored : epoch.number();
     }
 
     private SchemaVersion next(Registration request, SchemaResolver.Candidate candidate, Epoch epoch) {
@@ -146,7 +146,9 @@ public record RegistryChanges(SchemaResolver resolver, long maxHeapBytes) {
     }
 
     private int nextId(Epoch epoch) {
-        return successor(state().content.highestId + epoch.skippedIds().applyAsLong(state().content.idEpoch), "ID");
+        int highest = state().content.highestId;
+boolean skips = epoch.mayHaveLostIds().test(state().content.idEpoch);
+return successor(skips ? SkippedIds.last(highest, epoch.nowMillis()) : highest, "ID");
     }
 
     private static int successor(long last, String kind) {

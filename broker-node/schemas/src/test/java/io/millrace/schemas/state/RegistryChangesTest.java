@@ -129,8 +129,8 @@ final class RegistryChangesTest {
         log.change(changes -> changes.deleteSubject("a", true));
         log.change(changes -> changes.setMode("b", Mode.IMPORT, false));
         log.register("b", fixed(2), 2, 1);
-        assertThat(log.register("c", fixed(3)).id()).isEqualTo(1_003);
-        assertThat(log.register("d", fixed(4)).id()).isEqualTo(1_004);
+        assertThat(log.register("c", fixed(3)).id()).isEqualTo(100_003);
+        assertThat(log.register("d", fixed(4)).id()).isEqualTo(100_004);
     }
 
     @Test

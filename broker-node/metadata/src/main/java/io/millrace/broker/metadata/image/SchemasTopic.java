@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.image;
 
+import io.millrace.internal.v1.RestoreRow;
 import com.google.common.collect.Maps;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -31,7 +32,7 @@ public final class SchemasTopic {
     /** The stored epoch of a topic in which the built-in registry has not assigned, imported or adopted an ID. */
     public static final long NO_EPOCH = -1;
 
-    private static final int SKIPPED_IDS = 100_000;
+    
 
     private static final List<TopicSetting> FIXED = List.of(
             TopicSetting.CLEANUP_POLICY,
@@ -120,17 +121,15 @@ public final class SchemasTopic {
     }
 
     /**
-     * Returns how many IDs the next registration skips, because the topic may have lost the records that assigned them. A
-     * recovery, a restore and a promotion each raise the leader epoch by at least {@link RecoveryChanges#TERM_GAP}. Four
-     * reassignments do so too, which only wastes IDs.
+     * Returns whether records that assigned IDs may have been lost. A recovery, a restore and a promotion each raise the
+     * leader epoch by at least {@link RecoveryChanges#TERM_GAP}. Four reassignments do so too, which only wastes IDs.
+     * Without a stored epoch, any restore in the cluster counts, because its restore point may be older than the topic.
      *
      * @param storedEpoch the leader epoch in which the last ID was assigned, or {@link #NO_EPOCH}
      * @param epoch the present leader epoch
      */
-    public static int skippedIds(Topic topic, long storedEpoch, long epoch) {
-        boolean mayHaveLostIds = storedEpoch == NO_EPOCH
-                ? topic.mode().isFailover() || !topic.formerIds().isEmpty()
-                : Math.abs(epoch - storedEpoch) >= RecoveryChanges.TERM_GAP;
-        return mayHaveLostIds ? SKIPPED_IDS : 0;
+    public static boolean mayHaveLostIds(ClusterImage image, Topic topic, long storedEpoch, long epoch) {
+return storedEpoch == NO_EPOCH ? topic.mode().isFailover() || image.backups().restore().getState() != RestoreRow.State.NONE
+: Math.abs(epoch - storedEpoch) >= RecoveryChanges.TERM_GAP;
     }
 }

@@ -5,6 +5,7 @@ import static io.millrace.broker.metadata.image.ClusterImageTest.formed;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.internal.v1.RestoreRow;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.scale.ReassignmentChanges;
@@ -70,19 +71,19 @@ final class SchemasTopicTest {
 
     @Test
     void idsAreSkippedAfterARecoveryButNotAfterAMove() {
-        assertThat(SchemasTopic.skippedIds(topic, 5, 5 + RecoveryChanges.TERM_GAP))
-                .isEqualTo(100_000);
-        assertThat(SchemasTopic.skippedIds(topic, 5, 50 + ReassignmentChanges.EPOCH_GAP))
-                .isZero();
+        assertThat(SchemasTopic.mayHaveLostIds(image, topic, 5, 5 + RecoveryChanges.TERM_GAP)).isTrue();
+assertThat(SchemasTopic.mayHaveLostIds(image, topic, 5, 50 + ReassignmentChanges.EPOCH_GAP)).isFalse();
     }
 
     @Test
     void theIdsOfAnotherRegistryAreSkippedAfterAFailoverOrARestore() {
-        assertThat(List.of(
-                        topic,
-                        topic.withMode(topic.mode().asFailover(true)),
-                        topic.copiedAs(new UUID(4, 4), topic.qualifiedName())))
-                .map(one -> SchemasTopic.skippedIds(one, SchemasTopic.NO_EPOCH, 1_000_001))
-                .containsExactly(0, 100_000, 100_000);
+        RestoreRow done = RestoreRow.newBuilder().setState(RestoreRow.State.DONE).build();
+ClusterImage restored = image.next().backups(image.backups().withRestore(done)).build();
+Topic failedOver = topic.withMode(topic.mode().asFailover(true));
+
+assertThat(SchemasTopic.mayHaveLostIds(image, topic, SchemasTopic.NO_EPOCH, 1_000_001)).isFalse();
+assertThat(SchemasTopic.mayHaveLostIds(image, failedOver, SchemasTopic.NO_EPOCH, 1_000_001)).isTrue();
+assertThat(SchemasTopic.mayHaveLostIds(restored, topic, SchemasTopic.NO_EPOCH, 1_000_001)).isTrue();
+
     }
 }
