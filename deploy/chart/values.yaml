@@ -105,8 +105,8 @@ kafka:
 amqp:
   enabled: true
 
-# REST API of the schema registry on port 8081; see docs/develop/schemas.md. In an unsecured cluster, this adds the
-# Service's names to http.console-hosts, which also opens the console to the clients.
+# REST API of the schema registry on port 8081; see docs/develop/schemas.md. An unsecured cluster accepts only the
+# Service's names in URLs. For outside clients, list all names in the broker setting schema-registry.allowed-hosts.
 schemaRegistry:
   enabled: false
 

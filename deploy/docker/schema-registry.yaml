@@ -4,7 +4,7 @@
 x-registry: &settings
   MILLRACE_SCHEMA_REGISTRY_PORT: "8081"
   # When security is off, the registry answers only under these names.
-  MILLRACE_HTTP_CONSOLE_HOSTS: localhost,broker-1,broker-2,broker-3
+  MILLRACE_SCHEMA_REGISTRY_ALLOWED_HOSTS: localhost,broker-1,broker-2,broker-3
 
 services:
   broker-1:

@@ -92,14 +92,12 @@ definitions.file: /etc/millrace/declared/definitions.json
 {{- if .Values.mirrorSecret }}
 mirror.sources: /etc/millrace/mirror
 {{- end }}
-{{- $hosts := list }}
-{{- if .Values.console.ingress.enabled }}{{ $hosts = list .Values.console.ingress.host "localhost" }}{{ end }}
-{{- if .Values.schemaRegistry.enabled }}
-{{- $service := print $name "." .Release.Namespace }}
-{{- $hosts = concat $hosts (list $name $service (print $service ".svc") (print $service ".svc.cluster.local")) }}
+{{- if and .Values.console.ingress.enabled (not (include "millrace.isSecured" .)) }}
+http.console-hosts: {{ print .Values.console.ingress.host ",localhost" | quote }}
 {{- end }}
-{{- if and $hosts (not (include "millrace.isSecured" .)) }}
-http.console-hosts: {{ join "," $hosts | quote }}
+{{- if and .Values.schemaRegistry.enabled (not (include "millrace.isSecured" .)) }}
+{{- $service := print $name "." .Release.Namespace }}
+schema-registry.allowed-hosts: {{ $name }},{{ $service }},{{ $service }}.svc,{{ $service }}.svc.cluster.local
 {{- end }}
 {{- end }}
 

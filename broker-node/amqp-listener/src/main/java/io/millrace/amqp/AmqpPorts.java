@@ -1,5 +1,6 @@
 package io.millrace.amqp;
 
+import io.millrace.broker.http.AllowedHosts;
 import io.millrace.amqp.http.ManagementApi;
 import io.millrace.amqp.server.AmqpServer;
 import io.millrace.broker.access.Caller;
@@ -41,7 +42,7 @@ final class AmqpPorts implements AutoCloseable {
                     "management",
                     Settings.AMQP_MANAGEMENT_PORT,
                     config.amqp().managementPort(),
-                    new ManagementApi(
+                    new AllowedHosts(Settings.CONSOLE_HOSTS.key(), config.listen().consoleHosts()), new ManagementApi(
                             config, core, messaging, context, InstantSource.system(), ports.all(), groupCount));
         }
     }

@@ -308,10 +308,10 @@ final class ChartIT {
                                                 "outside: {enabled: true, type: NodePort, host: a, nodePorts: {schemaRegistry: 30081}}")))
                 .contains(
                         "schema-registry.port=8081",
-                        "http.console-hosts=millrace,millrace.logs,millrace.logs.svc,",
+                        "schema-registry.allowed-hosts=millrace,millrace.logs,millrace.logs.svc,",
                         "containerPort: 8081",
                         "- port: schema-registry",
-                        "nodePort: 30081");
+                        "nodePort: 30081").doesNotContain("http.console-hosts");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.millrace.broker.frontend;
 
+import io.millrace.broker.http.AllowedHosts;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ProtocolPort;
@@ -81,7 +82,7 @@ public final class ProtocolPorts implements AutoCloseable {
     }
 
     /** Opens the port of an HTTP API in the same way. */
-    public void listen(String name, Setting<Integer> setting, ProtocolPort wanted, HttpApi api) {
+    public void listen(String name, Setting<Integer> setting, ProtocolPort wanted, AllowedHosts hosts, HttpApi api) {
         listen(name, api.title(), setting, wanted, (host, port) -> {
             try {
                 HttpServer server = HttpServer.start(
@@ -90,7 +91,7 @@ public final class ProtocolPorts implements AutoCloseable {
                         context.pendingLogins(),
                         context.tls(),
                         REQUEST_TIMEOUT,
-                        new ApiHandler(api, logins, config.listen().consoleHosts(), admission, context.nanos()));
+                        new ApiHandler(api, logins, hosts, admission, context.nanos()));
                 servers.add(server);
                 return server.port();
             } catch (IOException e) {

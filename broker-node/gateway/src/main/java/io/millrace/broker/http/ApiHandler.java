@@ -27,10 +27,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Authenticates the requests of an API, reserves their memory and sends its responses. The checks of host and origin
  * are those of the console. No thread waits for a client. Thread safe.
- *
- * @param hosts the setting {@code http.console-hosts}
  */
-public record ApiHandler(HttpApi api, ClientLogins logins, List<String> hosts, Admission admission, LongSupplier nanos)
+public record ApiHandler(HttpApi api, ClientLogins logins, AllowedHosts hosts, Admission admission, LongSupplier nanos)
         implements Consumer<HttpCall> {
     private static final Logger LOG = LoggerFactory.getLogger(ApiHandler.class);
 
@@ -46,11 +44,11 @@ public record ApiHandler(HttpApi api, ClientLogins logins, List<String> hosts, A
         String refusal = logins.isRequired()
                 ? Visitors.refusalOfCall(
                         visit, call.isSecured() || visit.address().isLoopbackAddress(), false)
-                : Visitors.refusal(visit, call.localPort(), hosts);
+                : hosts.refusal(visit, call.localPort());
         if (refusal != null) {
             refuse(
                     call,
-                    api.error(403, "The " + api.title() + " has the access rules of the console. " + refusal.strip()));
+                    api.error(403, "The " + api.title() + " has refused the request. " + refusal.strip()));
             return;
         }
         var unused = login(call).thenCompose(caller -> receive(call, caller)).whenComplete((done, failure) -> {

@@ -72,10 +72,11 @@ public record BrokerConfig(
      * @param advertisedHost empty: derived from {@code host}
      * @param advertisedPort 0: the port that was bound
      * @param consoleHosts the names under which an open broker's console answers other machines; {@code *}: any
+     * @param schemaRegistryHosts the names under which its schema registry answers them
      */
-    public record Listen(String host, int port, String advertisedHost, int advertisedPort, List<String> consoleHosts) {
+    public record Listen(String host, int port, String advertisedHost, int advertisedPort, List<String> consoleHosts, List<String> schemaRegistryHosts) {
         public Listen {
-            consoleHosts = List.copyOf(consoleHosts);
+            consoleHosts = List.copyOf(consoleHosts); schemaRegistryHosts = List.copyOf(schemaRegistryHosts);
             if (host.isBlank()) {
                 throw Settings.LISTEN_HOST.refused("is empty");
             }

@@ -174,7 +174,7 @@ public final class ConfigLoader {
                         value(Settings.LISTEN_PORT),
                         value(Settings.ADVERTISED_HOST),
                         value(Settings.ADVERTISED_PORT),
-                        list(Settings.CONSOLE_HOSTS)),
+                        list(Settings.CONSOLE_HOSTS), list(Settings.SCHEMA_REGISTRY_ALLOWED_HOSTS)),
                 value(Settings.HTTP_PORT),
                 new BrokerConfig.Cluster(clusterId(), value(Settings.BROKER_ID), value(Settings.RACK)),
                 peers(),

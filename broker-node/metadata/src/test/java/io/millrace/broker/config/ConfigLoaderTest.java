@@ -29,7 +29,7 @@ final class ConfigLoaderTest {
         assertThat(config)
                 .isEqualTo(new BrokerConfig(
                         Path.of("/data"),
-                        new BrokerConfig.Listen("127.0.0.1", 7070, "", 0, List.of()),
+                        new BrokerConfig.Listen("127.0.0.1", 7070, "", 0, List.of(), List.of()),
                         7071,
                         new BrokerConfig.Cluster(null, 1, ""),
                         new BrokerConfig.Peers(

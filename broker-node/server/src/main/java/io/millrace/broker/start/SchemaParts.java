@@ -1,5 +1,6 @@
 package io.millrace.broker.start;
 
+import io.millrace.broker.http.AllowedHosts;
 import io.millrace.broker.config.Security;
 import io.millrace.broker.config.Settings;
 import io.millrace.broker.core.Core;
@@ -47,7 +48,7 @@ public final class SchemaParts {
         ports.listen(
                 RegistryApi.PORT_NAME,
                 Settings.SCHEMA_REGISTRY_PORT,
-                host.config().schemaRegistry(),
+                host.config().schemaRegistry(), new AllowedHosts(Settings.SCHEMA_REGISTRY_ALLOWED_HOSTS.key(), host.config().listen().schemaRegistryHosts()),
                 api);
         return ports.all();
     }
