@@ -4,6 +4,10 @@ import static io.millrace.broker.fixture.NumberedSchemas.register;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.fixture.UniqueName;
+import io.millrace.client.ClientConfig;
+import io.millrace.broker.name.Namespace;
+import java.util.concurrent.CompletableFuture;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TextRecords;
@@ -72,11 +76,20 @@ final class OwnedSchemasTest {
 
     /** Otherwise calls that wait for the leader of the topic could occupy the threads of all other calls. */
     @Test
-    void callsRunOnTheThreadsOfTheRegistry() {
-        var pool = (ThreadPoolExecutor) broker.broker.schemas().executor();
-        long before = pool.getCompletedTaskCount();
-        assertThat(client.schemas().list()).hasSize(1);
-        Awaitility.await().atMost(Duration.ofMinutes(1)).until(pool::getCompletedTaskCount, count -> count > before);
+    void callsWaitOnlyForTheRegistryThreadsOfTheirNamespace(@UniqueName String other) {
+client.namespaces().create(other);
+CompletableFuture<Boolean> released = new CompletableFuture<>();
+for (int i = 0; i < 100; i++) {
+broker.broker.schemas().executor(Namespace.DEFAULT).execute(released::join);
+}
+var delayed = CompletableFuture.supplyAsync(client.schemas()::list);
+try (MillraceClient neighbor = Millrace.connect(ClientConfig.builder().bootstrap("127.0.0.1:" + broker.port("grpc")).namespace(other).build())) {
+assertThat(neighbor.schemas().list()).isEmpty();
+assertThat(delayed).isNotDone();
+} finally {
+released.complete(true);
+}
+assertThat(delayed.join()).hasSize(1);
     }
 
     @Test

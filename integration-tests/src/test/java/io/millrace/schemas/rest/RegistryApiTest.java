@@ -5,6 +5,7 @@ import static io.millrace.schemas.rest.RestCalls.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.concurrent.CompletableFuture;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fixture.SecuredBroker;
@@ -398,4 +399,47 @@ final class RegistryApiTest {
                         == 1);
         api.expect("GET /subjects", "['b']");
     }
+
+@Test
+void aHeaderSelectsANamespaceThatTheUserMayEnter(@UniqueName String other) throws IOException {
+api.register("first", fixed(1));
+String first = inside.namespace().name();
+enter(other);
+api.register("second", fixed(2));
+assertThat(api.send("GET /schemas/ids/1", "Millrace-Namespace", first).statusCode()).isEqualTo(403);
+assertThat(api.send("DELETE /subjects/second", "Millrace-Namespace", "a b").statusCode()).isEqualTo(400);
+secured.access().addRules(List.of(new Access.Rule(false, "user:" + other + "-ALL", "", Access.Kind.TOPIC, "", true, Access.Operation.DESCRIBE, first)));
+assertThat(api.send("GET /subjects", "Millrace-Namespace", first).body()).isEqualTo("[\"first\"]");
+}
+
+@Test
+void cachedIdsAndHealthChecksDoNotQueueBehindOtherRequests() {
+api.ok("PUT /mode {'mode':'IMPORT'}");
+api.register("s", schema("'int'", "'id':2000000000"));
+CompletableFuture<Boolean> released = occupyThreads();
+try {
+api.expect("GET /", "{}");
+api.expect("GET /schemas/ids/2000000000", schema("'int'"));
+} finally {
+released.complete(true);
+}
+}
+
+@Test
+@Nightly
+void aRequestThatHasQueuedForTooLongIsNotProcessed() {
+api.register("s", fixed(1));
+var unused = occupyThreads().completeOnTimeout(true, 30, TimeUnit.SECONDS);
+assertThat(api.send("DELETE /subjects/s").body()).contains("503", "was not processed");
+api.expect("GET /subjects", "['s']");
+}
+
+/** Blocks the namespace's threads until the returned future is completed. */
+private CompletableFuture<Boolean> occupyThreads() {
+CompletableFuture<Boolean> released = new CompletableFuture<>();
+for (int i = 0; i < 100; i++) {
+secured.broker.broker.schemas().executor(inside.namespace()).execute(released::join);
+}
+return released;
+}
 }

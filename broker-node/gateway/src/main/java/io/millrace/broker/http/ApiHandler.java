@@ -90,13 +90,16 @@ public record ApiHandler(HttpApi api, ClientLogins logins, AllowedHosts hosts, A
         call.loggedIn();
         Executor executor = api.executor(call, caller);
         CompletableFuture<HttpBody> received = call.receive(admission, caller);
-        return received.thenAcceptAsync(body -> answer(call, caller, body), executor)
+        return received.thenCompose(body -> { long queuedNanos = nanos.getAsLong(); return CompletableFuture.runAsync(() -> answer(call, caller, body, queuedNanos), executor); })
                 .whenComplete((done, failure) -> {
                     var unused = received.thenAccept(HttpBody::close);
                 });
     }
 
-    private void answer(HttpCall call, Caller caller, HttpBody body) {
+    private void answer(HttpCall call, Caller caller, HttpBody body, long queuedNanos) {
+if (nanos.getAsLong() - queuedNanos > api.maxQueuedNanos()) {
+throw Faults.failed(ErrorCode.OVERLOADED, "", "The request timed out behind earlier requests, and was not processed. Try again.");
+}
         if (!logins.isValid(caller)) { // the client decides how long its body takes
             throw Faults.failed(ErrorCode.UNAUTHENTICATED, "", "The credentials are no longer valid.");
         }

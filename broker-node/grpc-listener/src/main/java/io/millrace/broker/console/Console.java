@@ -11,7 +11,7 @@ import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.rpc.PublicMethods;
 import io.millrace.broker.rpc.call.Callers;
-import io.millrace.broker.rpc.transport.FairExecutor;
+import io.millrace.broker.admission.FairExecutor;
 import io.millrace.broker.rpc.transport.Transport;
 import io.millrace.common.Futures;
 import io.millrace.error.FaultException;

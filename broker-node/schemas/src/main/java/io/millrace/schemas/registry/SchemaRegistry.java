@@ -45,7 +45,7 @@ public final class SchemaRegistry {
 
     private final Core core;
     private final Router router;
-    private final Executor executor;
+    private final NamespaceThreads threads;
     private final RegistryCache cache;
     private final RegistryReader reader;
     private final RegistryViews views;
@@ -58,10 +58,10 @@ public final class SchemaRegistry {
     public record Adoption(int subjects, int versions, long problemCount, List<String> problems, boolean wasOwned) {}
 
     /** @param readers reads the topic while threads of the executor wait, so it must be another pool */
-    public SchemaRegistry(Core core, Router router, long maxViewBytes, Executor executor, Executor readers) {
+    public SchemaRegistry(Core core, Router router, long maxViewBytes, NamespaceThreads threads, Executor readers) {
         this.core = core;
         this.router = router;
-        this.executor = executor;
+        this.threads = threads;
         this.cache = new RegistryCache(maxViewBytes);
         this.reader = new RegistryReader(core.metadata(), core.partitions(), router, maxViewBytes);
         this.views = new RegistryViews(reader, cache, readers);
@@ -81,8 +81,7 @@ public final class SchemaRegistry {
                 (double) cache.sum(RegistryState::skippedRecords));
     }
 
-    public Executor executor() {
-        return executor;
+    public Executor executor(Namespace namespace) { return threads.of(namespace);
     }
 
     /** Returns a catalog with every change that any broker has acknowledged. */

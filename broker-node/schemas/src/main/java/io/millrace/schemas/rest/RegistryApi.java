@@ -1,5 +1,9 @@
 package io.millrace.schemas.rest;
 
+import com.google.common.primitives.Ints;
+import java.time.Duration;
+import io.millrace.broker.name.Namespace;
+import io.millrace.schemas.registry.NamespaceThreads;
 import com.google.common.base.Ascii;
 import com.google.common.base.Strings;
 import com.google.protobuf.ByteString;
@@ -32,19 +36,20 @@ public final class RegistryApi implements HttpApi {
     public static final String PORT_NAME = "schema-registry";
 
     private static final String CONTENT_TYPE = "application/vnd.schemaregistry.v1+json";
-    private static final Pattern SCHEMA_BY_ID = Pattern.compile("/schemas/ids/(\\d{1,9})");
+    private static final Pattern SCHEMA_BY_ID = Pattern.compile("/schemas/ids/(\\d+)");
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
     private static final int USUAL_LIST_BYTES = 4 << 20;
+private static final Duration MAX_QUEUED = Duration.ofSeconds(15);
 
     private final SchemaRegistry registry;
     private final NamespaceAdmin namespaces;
     private final ClientLogins logins;
-    private final Executor cachedReads;
+    private final NamespaceThreads cachedReads;
     private final HttpRoutes<Function<RegistryRequest, Object>> routes = new HttpRoutes<>(
             "This path is not part of the schema registry of Millrace; see docs/reference/schema-registry-api.md.");
 
     /** @param cachedReads serves known IDs, which must not queue behind requests that wait for a leader */
-    public RegistryApi(SchemaRegistry registry, NamespaceAdmin namespaces, ClientLogins logins, Executor cachedReads) {
+    public RegistryApi(SchemaRegistry registry, NamespaceAdmin namespaces, ClientLogins logins, NamespaceThreads cachedReads) {
         this.registry = registry;
         this.namespaces = namespaces;
         this.logins = logins;
@@ -72,11 +77,27 @@ public final class RegistryApi implements HttpApi {
 
     @Override
     public Executor executor(HttpCall call, Caller caller) {
-        Matcher path = SCHEMA_BY_ID.matcher(call.path());
-        return path.matches() && registry.cached(caller).exists(Integer.parseInt(path.group(1)))
-                ? cachedReads
-                : registry.executor();
-    }
+        Caller requested = caller.in(namespace(call, caller));
+Caller inside = requested.mayEnter() && namespaces.exists(requested.namespace()) ? requested : caller;
+return needsLeader(call, inside) ? registry.executor(inside.namespace()) : cachedReads.of(inside.namespace());
+}
+
+private static Namespace namespace(HttpCall call, Caller caller) {
+String name = call.header("Millrace-Namespace");
+return name == null ? caller.namespace() : new Namespace(name).checked();
+}
+
+/** Load balancers check the root path, and must keep a broker that still serves cached IDs. */
+private boolean needsLeader(HttpCall call, Caller caller) {
+Matcher path = SCHEMA_BY_ID.matcher(call.path());
+Integer id = path.matches() ? Ints.tryParse(path.group(1)) : null;
+return id == null ? !call.path().equals("/") : !registry.cached(caller).exists(id);
+}
+
+@Override
+public long maxQueuedNanos() {
+return MAX_QUEUED.toNanos();
+}
 
     @Override
     public long reservedBytes(HttpCall call) {
@@ -87,7 +108,7 @@ public final class RegistryApi implements HttpApi {
     public Response answer(HttpCall call, Caller caller, byte[] body) {
         var match = routes.find(call);
         RegistryRequest request = new RegistryRequest(
-                namespaces.enter(caller, caller.namespace()),
+                namespaces.enter(caller, namespace(call, caller)),
                 new JsonFields(match.variables()),
                 new JsonFields(match.query()),
                 body);

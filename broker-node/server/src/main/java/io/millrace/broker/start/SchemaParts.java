@@ -1,5 +1,6 @@
 package io.millrace.broker.start;
 
+import io.millrace.schemas.registry.NamespaceThreads;
 import io.millrace.broker.http.AllowedHosts;
 import io.millrace.broker.config.Security;
 import io.millrace.broker.config.Settings;
@@ -14,9 +15,9 @@ import java.util.concurrent.Executor;
 
 /** The steps that start the schema registry, and open its port. */
 public final class SchemaParts {
-    private static final int REQUEST_THREADS = 8;
+    private static final int REQUEST_THREADS = 12;
     private static final int READ_THREADS = 4;
-    private static final int ID_THREADS = 2;
+    private static final int ID_THREADS = 4;
 
     private SchemaParts() {}
 
@@ -26,17 +27,22 @@ public final class SchemaParts {
                 built.core(),
                 built.router(),
                 host.config().machine().heapBytes() / 8,
-                host.parts().pool("schemas", REQUEST_THREADS),
+                sharedPool(host, "schemas", REQUEST_THREADS),
                 readers);
         registry.publish(host.metrics());
         built.core().appends().schemas().use(registry::isKnown, registry::catchUp);
         return registry;
     }
 
-    /** Opens the port of the REST API if a setting enables it. */
+    /** Returns a pool of which each namespace can occupy half. */
+private static NamespaceThreads sharedPool(Host host, String name, int threads) {
+return new NamespaceThreads(host.parts().pool(name, threads), threads / 2);
+}
+
+/** Opens the port of the REST API if a setting enables it. */
     static List<OpenPort> listen(Host host, Core core, FrontEndContext context, SchemaRegistry registry) {
         RegistryApi api = new RegistryApi(
-                registry, core.namespaces(), core.clientLogins(), host.parts().pool("schema-ids", ID_THREADS));
+                registry, core.namespaces(), core.clientLogins(), sharedPool(host, "schema-ids", ID_THREADS));
         ProtocolPorts ports = host.parts()
                 .add(
                         "schema registry port",

@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.schema;
 
+import io.millrace.broker.rpc.call.Callers;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.rpc.call.Errors;
@@ -34,7 +35,7 @@ public final class SchemaService extends SchemaServiceGrpc.SchemaServiceImplBase
 
     public SchemaService(SchemaRegistry registry, Errors errors, LongSupplier nanos) {
         this.registry = registry;
-        this.calls = new PooledCalls(registry.executor(), errors);
+        this.calls = new PooledCalls(task -> registry.executor(Callers.current().namespace()).execute(task), errors);
         this.encoding = new ValueEncoding(nanos);
     }
 

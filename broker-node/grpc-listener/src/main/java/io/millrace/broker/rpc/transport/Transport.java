@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.transport;
 
+import io.millrace.broker.admission.FairExecutor;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;

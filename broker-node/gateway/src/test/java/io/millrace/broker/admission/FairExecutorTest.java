@@ -1,4 +1,4 @@
-package io.millrace.broker.rpc.transport;
+package io.millrace.broker.admission;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

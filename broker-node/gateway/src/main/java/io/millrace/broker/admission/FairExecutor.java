@@ -1,4 +1,4 @@
-package io.millrace.broker.rpc.transport;
+package io.millrace.broker.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
