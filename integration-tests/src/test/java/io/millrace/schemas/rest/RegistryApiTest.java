@@ -159,6 +159,17 @@ final class RegistryApiTest {
     }
 
     @Test
+void anOversizedRequestGetsAnErrorThatClientsCanParse() throws IOException {
+assertThat(api.sendHead("POST /subjects/s/versions", "Content-Length: 5000000")).contains("{\"error_code\":413,", "4194304 bytes");
+}
+
+@Test
+void newClientsAlsoGetTheVersionOfARegistration() {
+api.register("other", fixed(1));
+assertThat(api.send("POST /subjects/s/versions " + fixed(2), "Confluent-Accept-Unknown-Properties", "true").body()).isEqualTo("{\"id\":2,\"version\":1}");
+}
+
+@Test
     void checksFollowTheConfiguredLevel() {
         String narrower = schema(ORDER.replace("long", "int"));
         api.expect("POST /compatibility/subjects/s/versions/latest " + narrower, "{'is_compatible':true}");

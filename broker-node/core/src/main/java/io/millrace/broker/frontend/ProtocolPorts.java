@@ -91,7 +91,7 @@ public final class ProtocolPorts implements AutoCloseable {
                         context.pendingLogins(),
                         context.tls(),
                         REQUEST_TIMEOUT,
-                        new ApiHandler(api, logins, hosts, admission, context.nanos()));
+                        api::error, new ApiHandler(api, logins, hosts, admission, context.nanos()));
                 servers.add(server);
                 return server.port();
             } catch (IOException e) {

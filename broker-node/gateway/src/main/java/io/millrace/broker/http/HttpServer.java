@@ -1,5 +1,6 @@
 package io.millrace.broker.http;
 
+import com.google.protobuf.ByteString;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.net.ClientPort;
@@ -44,7 +45,14 @@ public final class HttpServer implements AutoCloseable {
     private final ClientPort port;
     private final int number;
 
-    private HttpServer(EventLoopGroup thread, ClientPort port, int number) {
+    /** Formats the response to a request that is malformed or too large for the handler. */
+public interface ErrorFormat {
+ErrorFormat TEXT = (status, reason) -> new HttpApi.Response(status, "text/plain; charset=utf-8", ByteString.copyFromUtf8(reason + "\n"));
+
+HttpApi.Response format(int status, String reason);
+}
+
+private HttpServer(EventLoopGroup thread, ClientPort port, int number) {
         this.thread = thread;
         this.port = port;
         this.number = number;
@@ -63,7 +71,7 @@ public final class HttpServer implements AutoCloseable {
             PendingLogins pending,
             BrokerTls tls,
             Duration patience,
-            Consumer<HttpCall> handler)
+            ErrorFormat errors, Consumer<HttpCall> handler)
             throws IOException {
         EventLoopGroup thread =
                 new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
@@ -84,7 +92,7 @@ public final class HttpServer implements AutoCloseable {
                     connection
                             .pipeline()
                             .addLast(new HttpServerCodec(decoding))
-                            .addLast(new RequestReader(connection, buffers.account(), pending, patience, handler));
+                            .addLast(new RequestReader(connection, buffers.account(), pending, patience, errors, handler));
                 });
         try {
             return new HttpServer(thread, port, port.bind(address));

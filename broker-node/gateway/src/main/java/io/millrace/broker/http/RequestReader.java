@@ -1,5 +1,6 @@
 package io.millrace.broker.http;
 
+import io.netty.buffer.Unpooled;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Upload;
@@ -40,6 +41,7 @@ import org.slf4j.LoggerFactory;
 final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
     private static final Logger LOG = LoggerFactory.getLogger(RequestReader.class);
     private static final int MAX_BODY_BYTES = 4 << 20;
+private static final String TOO_LARGE = "The request body exceeds the limit of " + MAX_BODY_BYTES + " bytes.";
 
     /** Maximum number of heads and chunks of pipelined requests that wait. After these the connection is closed. */
     private static final int MAX_EARLY_PARTS = 256;
@@ -49,6 +51,7 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
     private final PendingLogins pending;
     private final Duration patience;
     private final Consumer<HttpCall> handler;
+private final HttpServer.ErrorFormat errors;
 
     /** The parts of requests that were sent before the current one was answered: at most one read of the socket. */
     private final Deque<HttpObject> early = new ArrayDeque<>();
@@ -66,7 +69,7 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
             ConnectionBuffers.Account buffers,
             PendingLogins pending,
             Duration patience,
-            Consumer<HttpCall> handler) {
+            HttpServer.ErrorFormat errors, Consumer<HttpCall> handler) { this.errors = errors;
         this.channel = channel;
         this.buffers = buffers;
         this.pending = pending;
@@ -143,7 +146,7 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
                 return;
             }
             if (body.size() + count > MAX_BODY_BYTES) {
-                refuse(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
+                refuse(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE, TOO_LARGE);
                 return;
             }
             body.add(part.content());
@@ -224,12 +227,12 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
         }
         if (part.decoderResult().isFailure()) {
             LOG.debug("Failed to read an HTTP request", part.decoderResult().cause());
-            refuse(HttpResponseStatus.BAD_REQUEST);
+            refuse(HttpResponseStatus.BAD_REQUEST, "The request is not valid HTTP, or its URL or headers are too large.");
             return;
         }
         if (part instanceof HttpRequest head) {
             if (HttpUtil.getContentLength(head, 0L) > MAX_BODY_BYTES) {
-                refuse(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE);
+                refuse(HttpResponseStatus.REQUEST_ENTITY_TOO_LARGE, TOO_LARGE);
                 return;
             }
             if (HttpUtil.is100ContinueExpected(head)) {
@@ -262,15 +265,16 @@ final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
         }
     }
 
-    private void refuse(HttpResponseStatus status) {
+    private void refuse(HttpResponseStatus status, String reason) {
         isRefused = true;
         isClosing = true;
         if (current != null && current.isHandedOver && !current.isWanted) {
             close(); // the handler may be answering
             return;
         }
-        var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status);
-        response.headers().set(HttpHeaderNames.CONTENT_LENGTH, 0).set(HttpHeaderNames.CONNECTION, "close");
+        HttpApi.Response error = errors.format(status.code(), reason);
+var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, Unpooled.wrappedBuffer(error.content().toByteArray()));
+response.headers().set(HttpHeaderNames.CONTENT_TYPE, error.contentType()).set(HttpHeaderNames.CONTENT_LENGTH, error.content().size()).set(HttpHeaderNames.CONNECTION, "close");
         channel.writeAndFlush(response).addListener(written -> {
             if (current == null && channel instanceof DuplexChannel socket) {
                 // Many clients read only after they have sent the body. It is dropped until the request's deadline.

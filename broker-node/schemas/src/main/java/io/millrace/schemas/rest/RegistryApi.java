@@ -111,7 +111,7 @@ return MAX_QUEUED.toNanos();
                 namespaces.enter(caller, namespace(call, caller)),
                 new JsonFields(match.variables()),
                 new JsonFields(match.query()),
-                body);
+                body, Boolean.parseBoolean(call.header("Confluent-Accept-Unknown-Properties")));
         String accepted = Strings.nullToEmpty(call.header("Accept"));
         String type = accepted.contains("application/json") && !accepted.contains(CONTENT_TYPE)
                 ? "application/json"

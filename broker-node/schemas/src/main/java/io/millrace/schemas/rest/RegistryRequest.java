@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** An authenticated request. Unknown fields and parameters are ignored. */
-record RegistryRequest(Caller caller, JsonFields path, JsonFields query, byte[] body) {
+record RegistryRequest(Caller caller, JsonFields path, JsonFields query, byte[] body, boolean acceptsNewFields) {
     String subject() {
         return path.text("subject");
     }

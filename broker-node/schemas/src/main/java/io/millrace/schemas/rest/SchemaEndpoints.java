@@ -135,9 +135,9 @@ record SchemaEndpoints(SchemaRegistry registry) {
                 request.flag("normalize"),
                 json.number("id", 0),
                 json.number("version", 0));
-        return Map.of(
-                "id",
-                registry.register(request.caller(), registration).version().id());
+        SchemaVersion stored = registry.register(request.caller(), registration).version();
+// Old Java clients reject any other field than the ID.
+return request.acceptsNewFields() ? Map.of("id", stored.id(), "version", stored.version()) : Map.of("id", stored.id());
     }
 
     private Object deleteSubject(RegistryRequest request) {
