@@ -368,6 +368,11 @@ data-directory: /var/lib/millrace
 # other broker uses the loopback address.
 #schema-registry.host:
 
+# Comma-separated list of host names that are allowed in schema registry URLs when authentication is disabled;
+# * allows any name. If set, anyone who can reach the port can change schemas. If empty, only local clients
+# are accepted.
+#schema-registry.allowed-hosts:
+
 # Whether the broker is secured. A secured broker accepts only TLS, requires every client to authenticate, and
 # accepts only broker certificates on the inter-broker ports; /livez and /readyz need no authentication. on:
 # the broker is secured. off: the broker is not secured, and any client that can reach it has full access.

@@ -4,24 +4,22 @@ import static io.millrace.broker.fixture.NumberedSchemas.register;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.millrace.broker.fixture.UniqueName;
-import io.millrace.client.ClientConfig;
-import io.millrace.broker.name.Namespace;
-import java.util.concurrent.CompletableFuture;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TextRecords;
+import io.millrace.broker.fixture.UniqueName;
 import io.millrace.broker.metadata.image.SchemasTopic;
+import io.millrace.broker.name.Namespace;
 import io.millrace.client.Admin;
+import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.StartAt;
 import io.millrace.management.DefinitionsScope;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitions;
@@ -30,7 +28,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.PolicyViolationException;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -77,19 +74,22 @@ final class OwnedSchemasTest {
     /** Otherwise calls that wait for the leader of the topic could occupy the threads of all other calls. */
     @Test
     void callsWaitOnlyForTheRegistryThreadsOfTheirNamespace(@UniqueName String other) {
-client.namespaces().create(other);
-CompletableFuture<Boolean> released = new CompletableFuture<>();
-for (int i = 0; i < 100; i++) {
-broker.broker.schemas().executor(Namespace.DEFAULT).execute(released::join);
-}
-var delayed = CompletableFuture.supplyAsync(client.schemas()::list);
-try (MillraceClient neighbor = Millrace.connect(ClientConfig.builder().bootstrap("127.0.0.1:" + broker.port("grpc")).namespace(other).build())) {
-assertThat(neighbor.schemas().list()).isEmpty();
-assertThat(delayed).isNotDone();
-} finally {
-released.complete(true);
-}
-assertThat(delayed.join()).hasSize(1);
+        client.namespaces().create(other);
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        for (int i = 0; i < 100; i++) {
+            broker.broker.schemas().executor(Namespace.DEFAULT).execute(released::join);
+        }
+        var delayed = CompletableFuture.supplyAsync(client.schemas()::list);
+        try (MillraceClient neighbor = Millrace.connect(ClientConfig.builder()
+                .bootstrap("127.0.0.1:" + broker.port("grpc"))
+                .namespace(other)
+                .build())) {
+            assertThat(neighbor.schemas().list()).isEmpty();
+            assertThat(delayed).isNotDone();
+        } finally {
+            released.complete(true);
+        }
+        assertThat(delayed.join()).hasSize(1);
     }
 
     @Test

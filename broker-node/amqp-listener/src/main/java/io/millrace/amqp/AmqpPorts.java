@@ -1,6 +1,5 @@
 package io.millrace.amqp;
 
-import io.millrace.broker.http.AllowedHosts;
 import io.millrace.amqp.http.ManagementApi;
 import io.millrace.amqp.server.AmqpServer;
 import io.millrace.broker.access.Caller;
@@ -11,6 +10,7 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.frontend.ProtocolPorts;
+import io.millrace.broker.http.AllowedHosts;
 import io.millrace.broker.manage.Messaging;
 import java.time.InstantSource;
 import java.util.List;
@@ -42,7 +42,9 @@ final class AmqpPorts implements AutoCloseable {
                     "management",
                     Settings.AMQP_MANAGEMENT_PORT,
                     config.amqp().managementPort(),
-                    new AllowedHosts(Settings.CONSOLE_HOSTS.key(), config.listen().consoleHosts()), new ManagementApi(
+                    new AllowedHosts(
+                            Settings.CONSOLE_HOSTS.key(), config.listen().consoleHosts()),
+                    new ManagementApi(
                             config, core, messaging, context, InstantSource.system(), ports.all(), groupCount));
         }
     }

@@ -311,7 +311,8 @@ final class ChartIT {
                         "schema-registry.allowed-hosts=millrace,millrace.logs,millrace.logs.svc,",
                         "containerPort: 8081",
                         "- port: schema-registry",
-                        "nodePort: 30081").doesNotContain("http.console-hosts");
+                        "nodePort: 30081")
+                .doesNotContain("http.console-hosts");
     }
 
     @Test

@@ -86,7 +86,7 @@ final class CopiedSchemasTest {
             assertThat(versions(site)).isEqualTo(expected);
             assertThat(register(site.client(), "invoices", 1)).isOne();
             int next = register(site.client(), "orders", 5);
-assertThat(next).isGreaterThan(100_003);
+            assertThat(next).isGreaterThan(100_003);
             assertThat(register(site.client(), "orders", 6)).isEqualTo(next + 1);
         }
     }
@@ -143,22 +143,22 @@ assertThat(next).isGreaterThan(100_003);
     }
 
     @Test
-@Nightly
-void aRestoreSkipsIdsAlthoughItsBackupIsOlderThanTheRegistry() throws IOException {
-String store = "object-store.url=" + Files.createDirectory(home.resolve("store"));
-try (LocalSite site = new LocalSite(home, "east", SHARDS, "backup.interval=1d", store)) {
-site.admin().createTopic(NewTopic.of("orders", 1));
-BackupSteps.awaitBackups(site.client()).create();
-assertThat(register(site.client(), "lost", 1)).isOne();
-site.replace();
-BackupSteps.restore(BackupSteps.awaitBackups(site.client()), Restore.cluster());
-int next = register(site.client(), "orders", 2);
-assertThat(next).isGreaterThan(100_000);
-assertThat(register(site.client(), "orders", 3)).isEqualTo(next + 1);
-}
-}
+    @Nightly
+    void aRestoreSkipsIdsAlthoughItsBackupIsOlderThanTheRegistry() throws IOException {
+        String store = "object-store.url=" + Files.createDirectory(home.resolve("store"));
+        try (LocalSite site = new LocalSite(home, "east", SHARDS, "backup.interval=1d", store)) {
+            site.admin().createTopic(NewTopic.of("orders", 1));
+            BackupSteps.awaitBackups(site.client()).create();
+            assertThat(register(site.client(), "lost", 1)).isOne();
+            site.replace();
+            BackupSteps.restore(BackupSteps.awaitBackups(site.client()), Restore.cluster());
+            int next = register(site.client(), "orders", 2);
+            assertThat(next).isGreaterThan(100_000);
+            assertThat(register(site.client(), "orders", 3)).isEqualTo(next + 1);
+        }
+    }
 
-private static ProducerRecord foreignRecord(int version, int id) {
+    private static ProducerRecord foreignRecord(int version, int id) {
         String common = "{\"subject\":\"orders-value\",\"version\":" + version;
         String key = common + ",\"keytype\":\"SCHEMA\",\"magic\":1}";
         String value = common + ",\"id\":" + id + ",\"deleted\":false,\"schema\":\""
@@ -183,7 +183,7 @@ private static ProducerRecord foreignRecord(int version, int id) {
 
             west.failOver(east);
             int afterFailover = register(west.client(), "orders", 2);
-assertThat(afterFailover).isGreaterThan(100_001);
+            assertThat(afterFailover).isGreaterThan(100_001);
             west.write(List.of(ProducerRecord.of("orders", value(1, 6))));
             assertThatThrownBy(() -> west.write("orders", "plain text")).hasMessageContaining("schema ID");
 

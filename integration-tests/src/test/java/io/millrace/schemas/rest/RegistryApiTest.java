@@ -5,7 +5,6 @@ import static io.millrace.schemas.rest.RestCalls.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.concurrent.CompletableFuture;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fixture.SecuredBroker;
@@ -26,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
@@ -159,17 +159,20 @@ final class RegistryApiTest {
     }
 
     @Test
-void anOversizedRequestGetsAnErrorThatClientsCanParse() throws IOException {
-assertThat(api.sendHead("POST /subjects/s/versions", "Content-Length: 5000000")).contains("{\"error_code\":413,", "4194304 bytes");
-}
+    void anOversizedRequestGetsAnErrorThatClientsCanParse() throws IOException {
+        assertThat(api.sendHead("POST /subjects/s/versions", "Content-Length: 5000000"))
+                .contains("{\"error_code\":413,", "4194304 bytes");
+    }
 
-@Test
-void newClientsAlsoGetTheVersionOfARegistration() {
-api.register("other", fixed(1));
-assertThat(api.send("POST /subjects/s/versions " + fixed(2), "Confluent-Accept-Unknown-Properties", "true").body()).isEqualTo("{\"id\":2,\"version\":1}");
-}
+    @Test
+    void newClientsAlsoGetTheVersionOfARegistration() {
+        api.register("other", fixed(1));
+        assertThat(api.send("POST /subjects/s/versions " + fixed(2), "Confluent-Accept-Unknown-Properties", "true")
+                        .body())
+                .isEqualTo("{\"id\":2,\"version\":1}");
+    }
 
-@Test
+    @Test
     void checksFollowTheConfiguredLevel() {
         String narrower = schema(ORDER.replace("long", "int"));
         api.expect("POST /compatibility/subjects/s/versions/latest " + narrower, "{'is_compatible':true}");
@@ -411,46 +414,59 @@ assertThat(api.send("POST /subjects/s/versions " + fixed(2), "Confluent-Accept-U
         api.expect("GET /subjects", "['b']");
     }
 
-@Test
-void aHeaderSelectsANamespaceThatTheUserMayEnter(@UniqueName String other) throws IOException {
-api.register("first", fixed(1));
-String first = inside.namespace().name();
-enter(other);
-api.register("second", fixed(2));
-assertThat(api.send("GET /schemas/ids/1", "Millrace-Namespace", first).statusCode()).isEqualTo(403);
-assertThat(api.send("DELETE /subjects/second", "Millrace-Namespace", "a b").statusCode()).isEqualTo(400);
-secured.access().addRules(List.of(new Access.Rule(false, "user:" + other + "-ALL", "", Access.Kind.TOPIC, "", true, Access.Operation.DESCRIBE, first)));
-assertThat(api.send("GET /subjects", "Millrace-Namespace", first).body()).isEqualTo("[\"first\"]");
-}
+    @Test
+    void aHeaderSelectsANamespaceThatTheUserMayEnter(@UniqueName String other) throws IOException {
+        api.register("first", fixed(1));
+        String first = inside.namespace().name();
+        enter(other);
+        api.register("second", fixed(2));
+        assertThat(api.send("GET /schemas/ids/1", "Millrace-Namespace", first).statusCode())
+                .isEqualTo(403);
+        assertThat(api.send("DELETE /subjects/second", "Millrace-Namespace", "a b")
+                        .statusCode())
+                .isEqualTo(400);
+        secured.access()
+                .addRules(List.of(new Access.Rule(
+                        false,
+                        "user:" + other + "-ALL",
+                        "",
+                        Access.Kind.TOPIC,
+                        "",
+                        true,
+                        Access.Operation.DESCRIBE,
+                        first)));
+        assertThat(api.send("GET /subjects", "Millrace-Namespace", first).body())
+                .isEqualTo("[\"first\"]");
+    }
 
-@Test
-void cachedIdsAndHealthChecksDoNotQueueBehindOtherRequests() {
-api.ok("PUT /mode {'mode':'IMPORT'}");
-api.register("s", schema("'int'", "'id':2000000000"));
-CompletableFuture<Boolean> released = occupyThreads();
-try {
-api.expect("GET /", "{}");
-api.expect("GET /schemas/ids/2000000000", schema("'int'"));
-} finally {
-released.complete(true);
-}
-}
+    @Test
+    void cachedIdsAndHealthChecksDoNotQueueBehindOtherRequests() {
+        api.ok("PUT /mode {'mode':'IMPORT'}");
+        api.register("s", schema("'int'", "'id':2000000000"));
+        CompletableFuture<Boolean> released = occupyThreads();
+        try {
+            api.expect("GET /", "{}");
+            api.expect("GET /schemas/ids/2000000000", schema("'int'"));
+        } finally {
+            released.complete(true);
+        }
+    }
 
-@Test
-@Nightly
-void aRequestThatHasQueuedForTooLongIsNotProcessed() {
-api.register("s", fixed(1));
-var unused = occupyThreads().completeOnTimeout(true, 30, TimeUnit.SECONDS);
-assertThat(api.send("DELETE /subjects/s").body()).contains("503", "was not processed");
-api.expect("GET /subjects", "['s']");
-}
+    @Test
+    @Nightly
+    void aRequestThatHasQueuedForTooLongIsNotProcessed() {
+        api.register("s", fixed(1));
+        var unused = occupyThreads().completeOnTimeout(true, 30, TimeUnit.SECONDS);
+        assertThat(api.send("DELETE /subjects/s").body()).contains("503", "was not processed");
+        api.expect("GET /subjects", "['s']");
+    }
 
-/** Blocks the namespace's threads until the returned future is completed. */
-private CompletableFuture<Boolean> occupyThreads() {
-CompletableFuture<Boolean> released = new CompletableFuture<>();
-for (int i = 0; i < 100; i++) {
-secured.broker.broker.schemas().executor(inside.namespace()).execute(released::join);
-}
-return released;
-}
+    /** Blocks the namespace's threads until the returned future is completed. */
+    private CompletableFuture<Boolean> occupyThreads() {
+        CompletableFuture<Boolean> released = new CompletableFuture<>();
+        for (int i = 0; i < 100; i++) {
+            secured.broker.broker.schemas().executor(inside.namespace()).execute(released::join);
+        }
+        return released;
+    }
 }

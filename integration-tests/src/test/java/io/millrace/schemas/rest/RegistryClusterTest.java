@@ -3,7 +3,6 @@ package io.millrace.schemas.rest;
 import static io.millrace.schemas.rest.RestCalls.fixed;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.Shared;
@@ -13,6 +12,7 @@ import io.millrace.broker.manage.JsonValues;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -95,14 +95,23 @@ final class RegistryClusterTest {
         }
     }
 
-@Test
-@Nightly
-void theRegistryAndTheConsoleHaveTheirOwnHostNames(@TempDir Path directory) throws IOException {
-try (TestCluster cluster = TestCluster.start(directory, 1, "schema-registry.port=0", "schema-registry.allowed-hosts=registry", "http.console-hosts=console")) {
-RestCalls api = at(cluster, 1);
-assertThat(api.sendHead("GET /", "Host: registry:8081")).startsWith("HTTP/1.1 200");
-assertThat(api.sendHead("GET /", "Host: console")).startsWith("HTTP/1.1 403").contains("schema-registry.allowed-hosts");
-assertThat(api.sendHead("GET /", "Host: registry", "Origin: http://other")).startsWith("HTTP/1.1 403").contains("Cross-origin");
-}
-}
+    @Test
+    @Nightly
+    void theRegistryAndTheConsoleHaveTheirOwnHostNames(@TempDir Path directory) throws IOException {
+        try (TestCluster cluster = TestCluster.start(
+                directory,
+                1,
+                "schema-registry.port=0",
+                "schema-registry.allowed-hosts=registry",
+                "http.console-hosts=console")) {
+            RestCalls api = at(cluster, 1);
+            assertThat(api.sendHead("GET /", "Host: registry:8081")).startsWith("HTTP/1.1 200");
+            assertThat(api.sendHead("GET /", "Host: console"))
+                    .startsWith("HTTP/1.1 403")
+                    .contains("schema-registry.allowed-hosts");
+            assertThat(api.sendHead("GET /", "Host: registry", "Origin: http://other"))
+                    .startsWith("HTTP/1.1 403")
+                    .contains("Cross-origin");
+        }
+    }
 }

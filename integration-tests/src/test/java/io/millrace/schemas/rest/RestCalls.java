@@ -2,12 +2,12 @@ package io.millrace.schemas.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.net.InetAddress;
-import java.net.Socket;
-import java.io.IOException;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.manage.JsonFields;
 import io.millrace.broker.manage.JsonValues;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -57,16 +57,16 @@ record RestCalls(TestBroker broker, String authorization) {
     }
 
     /** Sends headers that Java's HTTP client does not allow, and returns the whole response. */
-String sendHead(String request, String... headers) throws IOException {
-String head = request + " HTTP/1.1\r\nConnection: close\r\n" + String.join("\r\n", headers) + "\r\n\r\n";
-try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.broker.schemaRegistryPort())) {
-socket.setSoTimeout(90_000);
-socket.getOutputStream().write(head.getBytes(StandardCharsets.UTF_8));
-return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-}
-}
+    String sendHead(String request, String... headers) throws IOException {
+        String head = request + " HTTP/1.1\r\nConnection: close\r\n" + String.join("\r\n", headers) + "\r\n\r\n";
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.broker.schemaRegistryPort())) {
+            socket.setSoTimeout(90_000);
+            socket.getOutputStream().write(head.getBytes(StandardCharsets.UTF_8));
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        }
+    }
 
-/** Repeats a request while the registry is unavailable, as clients do. */
+    /** Repeats a request while the registry is unavailable, as clients do. */
     HttpResponse<String> answer(String request) {
         return Awaitility.await()
                 .pollInSameThread()

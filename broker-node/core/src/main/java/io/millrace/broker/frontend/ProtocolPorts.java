@@ -1,10 +1,10 @@
 package io.millrace.broker.frontend;
 
-import io.millrace.broker.http.AllowedHosts;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ProtocolPort;
 import io.millrace.broker.config.Setting;
+import io.millrace.broker.http.AllowedHosts;
 import io.millrace.broker.http.ApiHandler;
 import io.millrace.broker.http.HttpApi;
 import io.millrace.broker.http.HttpServer;
@@ -91,7 +91,8 @@ public final class ProtocolPorts implements AutoCloseable {
                         context.pendingLogins(),
                         context.tls(),
                         REQUEST_TIMEOUT,
-                        api::error, new ApiHandler(api, logins, hosts, admission, context.nanos()));
+                        api::error,
+                        new ApiHandler(api, logins, hosts, admission, context.nanos()));
                 servers.add(server);
                 return server.port();
             } catch (IOException e) {

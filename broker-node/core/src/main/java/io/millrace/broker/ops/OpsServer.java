@@ -73,7 +73,8 @@ public final class OpsServer implements AutoCloseable {
         this.metricsVisitors = metricsVisitors;
         this.tls = tls;
         limit.acceptProbes();
-        this.server = HttpServer.start(address, limit, pending, tls, REQUEST_PATIENCE, HttpServer.ErrorFormat.TEXT, this::handle);
+        this.server = HttpServer.start(
+                address, limit, pending, tls, REQUEST_PATIENCE, HttpServer.ErrorFormat.TEXT, this::handle);
     }
 
     private static ExecutorService pool(String name, int threads, int queued) {

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record AllowedHosts(String setting, List<String> names) {
     /** Returns why the rules of {@link Visitors} refuse a request, or null if they allow it. */
-    @Nullable String refusal(Visitors.Visit visit, int port) {
+    @Nullable
+    String refusal(Visitors.Visit visit, int port) {
         if (Visitors.refusal(visit, port, names) == null) {
             return null;
         }

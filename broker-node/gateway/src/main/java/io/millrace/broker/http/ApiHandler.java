@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -46,9 +45,7 @@ public record ApiHandler(HttpApi api, ClientLogins logins, AllowedHosts hosts, A
                         visit, call.isSecured() || visit.address().isLoopbackAddress(), false)
                 : hosts.refusal(visit, call.localPort());
         if (refusal != null) {
-            refuse(
-                    call,
-                    api.error(403, "The " + api.title() + " has refused the request. " + refusal.strip()));
+            refuse(call, api.error(403, "The " + api.title() + " has refused the request. " + refusal.strip()));
             return;
         }
         var unused = login(call).thenCompose(caller -> receive(call, caller)).whenComplete((done, failure) -> {
@@ -90,16 +87,22 @@ public record ApiHandler(HttpApi api, ClientLogins logins, AllowedHosts hosts, A
         call.loggedIn();
         Executor executor = api.executor(call, caller);
         CompletableFuture<HttpBody> received = call.receive(admission, caller);
-        return received.thenCompose(body -> { long queuedNanos = nanos.getAsLong(); return CompletableFuture.runAsync(() -> answer(call, caller, body, queuedNanos), executor); })
+        return received.thenCompose(body -> {
+                    long queuedNanos = nanos.getAsLong();
+                    return CompletableFuture.runAsync(() -> answer(call, caller, body, queuedNanos), executor);
+                })
                 .whenComplete((done, failure) -> {
                     var unused = received.thenAccept(HttpBody::close);
                 });
     }
 
     private void answer(HttpCall call, Caller caller, HttpBody body, long queuedNanos) {
-if (nanos.getAsLong() - queuedNanos > api.maxQueuedNanos()) {
-throw Faults.failed(ErrorCode.OVERLOADED, "", "The request timed out behind earlier requests, and was not processed. Try again.");
-}
+        if (nanos.getAsLong() - queuedNanos > api.maxQueuedNanos()) {
+            throw Faults.failed(
+                    ErrorCode.OVERLOADED,
+                    "",
+                    "The request timed out behind earlier requests, and was not processed. Try again.");
+        }
         if (!logins.isValid(caller)) { // the client decides how long its body takes
             throw Faults.failed(ErrorCode.UNAUTHENTICATED, "", "The credentials are no longer valid.");
         }

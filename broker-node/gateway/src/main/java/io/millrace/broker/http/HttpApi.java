@@ -24,9 +24,11 @@ public interface HttpApi {
     Executor executor(HttpCall call, Caller caller);
 
     /** Returns how long a request may have waited for a thread. After that it is refused, as its client may have left. */
-default long maxQueuedNanos() { return Long.MAX_VALUE; }
+    default long maxQueuedNanos() {
+        return Long.MAX_VALUE;
+    }
 
-/** Returns the memory to reserve before the response is built, or 0 to request it afterwards. */
+    /** Returns the memory to reserve before the response is built, or 0 to request it afterwards. */
     long reservedBytes(HttpCall call);
 
     /** Answers a request, or throws a fault. */

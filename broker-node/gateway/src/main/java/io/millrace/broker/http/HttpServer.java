@@ -46,13 +46,14 @@ public final class HttpServer implements AutoCloseable {
     private final int number;
 
     /** Formats the response to a request that is malformed or too large for the handler. */
-public interface ErrorFormat {
-ErrorFormat TEXT = (status, reason) -> new HttpApi.Response(status, "text/plain; charset=utf-8", ByteString.copyFromUtf8(reason + "\n"));
+    public interface ErrorFormat {
+        ErrorFormat TEXT = (status, reason) ->
+                new HttpApi.Response(status, "text/plain; charset=utf-8", ByteString.copyFromUtf8(reason + "\n"));
 
-HttpApi.Response format(int status, String reason);
-}
+        HttpApi.Response format(int status, String reason);
+    }
 
-private HttpServer(EventLoopGroup thread, ClientPort port, int number) {
+    private HttpServer(EventLoopGroup thread, ClientPort port, int number) {
         this.thread = thread;
         this.port = port;
         this.number = number;
@@ -71,7 +72,8 @@ private HttpServer(EventLoopGroup thread, ClientPort port, int number) {
             PendingLogins pending,
             BrokerTls tls,
             Duration patience,
-            ErrorFormat errors, Consumer<HttpCall> handler)
+            ErrorFormat errors,
+            Consumer<HttpCall> handler)
             throws IOException {
         EventLoopGroup thread =
                 new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
@@ -92,7 +94,8 @@ private HttpServer(EventLoopGroup thread, ClientPort port, int number) {
                     connection
                             .pipeline()
                             .addLast(new HttpServerCodec(decoding))
-                            .addLast(new RequestReader(connection, buffers.account(), pending, patience, errors, handler));
+                            .addLast(new RequestReader(
+                                    connection, buffers.account(), pending, patience, errors, handler));
                 });
         try {
             return new HttpServer(thread, port, port.bind(address));

@@ -1,12 +1,12 @@
 package io.millrace.broker.http;
 
-import io.netty.buffer.Unpooled;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Upload;
 import io.millrace.broker.buffer.ByteQueue;
 import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.net.PendingLogins;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 final class RequestReader extends SimpleChannelInboundHandler<HttpObject> {
     private static final Logger LOG = LoggerFactory.getLogger(RequestReader.class);
     private static final int MAX_BODY_BYTES = 4 << 20;
-private static final String TOO_LARGE = "The request body exceeds the limit of " + MAX_BODY_BYTES + " bytes.";
+    private static final String TOO_LARGE = "The request body exceeds the limit of " + MAX_BODY_BYTES + " bytes.";
 
     /** Maximum number of heads and chunks of pipelined requests that wait. After these the connection is closed. */
     private static final int MAX_EARLY_PARTS = 256;
@@ -51,7 +51,7 @@ private static final String TOO_LARGE = "The request body exceeds the limit of "
     private final PendingLogins pending;
     private final Duration patience;
     private final Consumer<HttpCall> handler;
-private final HttpServer.ErrorFormat errors;
+    private final HttpServer.ErrorFormat errors;
 
     /** The parts of requests that were sent before the current one was answered: at most one read of the socket. */
     private final Deque<HttpObject> early = new ArrayDeque<>();
@@ -69,7 +69,9 @@ private final HttpServer.ErrorFormat errors;
             ConnectionBuffers.Account buffers,
             PendingLogins pending,
             Duration patience,
-            HttpServer.ErrorFormat errors, Consumer<HttpCall> handler) { this.errors = errors;
+            HttpServer.ErrorFormat errors,
+            Consumer<HttpCall> handler) {
+        this.errors = errors;
         this.channel = channel;
         this.buffers = buffers;
         this.pending = pending;
@@ -227,7 +229,9 @@ private final HttpServer.ErrorFormat errors;
         }
         if (part.decoderResult().isFailure()) {
             LOG.debug("Failed to read an HTTP request", part.decoderResult().cause());
-            refuse(HttpResponseStatus.BAD_REQUEST, "The request is not valid HTTP, or its URL or headers are too large.");
+            refuse(
+                    HttpResponseStatus.BAD_REQUEST,
+                    "The request is not valid HTTP, or its URL or headers are too large.");
             return;
         }
         if (part instanceof HttpRequest head) {
@@ -273,8 +277,14 @@ private final HttpServer.ErrorFormat errors;
             return;
         }
         HttpApi.Response error = errors.format(status.code(), reason);
-var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, Unpooled.wrappedBuffer(error.content().toByteArray()));
-response.headers().set(HttpHeaderNames.CONTENT_TYPE, error.contentType()).set(HttpHeaderNames.CONTENT_LENGTH, error.content().size()).set(HttpHeaderNames.CONNECTION, "close");
+        var response = new DefaultFullHttpResponse(
+                HttpVersion.HTTP_1_1,
+                status,
+                Unpooled.wrappedBuffer(error.content().toByteArray()));
+        response.headers()
+                .set(HttpHeaderNames.CONTENT_TYPE, error.contentType())
+                .set(HttpHeaderNames.CONTENT_LENGTH, error.content().size())
+                .set(HttpHeaderNames.CONNECTION, "close");
         channel.writeAndFlush(response).addListener(written -> {
             if (current == null && channel instanceof DuplexChannel socket) {
                 // Many clients read only after they have sent the body. It is dropped until the request's deadline.

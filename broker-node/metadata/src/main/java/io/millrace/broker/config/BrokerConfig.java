@@ -74,9 +74,16 @@ public record BrokerConfig(
      * @param consoleHosts the names under which an open broker's console answers other machines; {@code *}: any
      * @param schemaRegistryHosts the names under which its schema registry answers them
      */
-    public record Listen(String host, int port, String advertisedHost, int advertisedPort, List<String> consoleHosts, List<String> schemaRegistryHosts) {
+    public record Listen(
+            String host,
+            int port,
+            String advertisedHost,
+            int advertisedPort,
+            List<String> consoleHosts,
+            List<String> schemaRegistryHosts) {
         public Listen {
-            consoleHosts = List.copyOf(consoleHosts); schemaRegistryHosts = List.copyOf(schemaRegistryHosts);
+            consoleHosts = List.copyOf(consoleHosts);
+            schemaRegistryHosts = List.copyOf(schemaRegistryHosts);
             if (host.isBlank()) {
                 throw Settings.LISTEN_HOST.refused("is empty");
             }

@@ -490,9 +490,11 @@ public final class Settings {
             "schema-registry.host",
             "",
             "Address that the schema registry's port listens on. If empty, a secured broker uses listen.host, and any other broker uses the loopback address.");
-    public static final Setting<String> SCHEMA_REGISTRY_ALLOWED_HOSTS = Setting.text("schema-registry.allowed-hosts", "",
-"Comma-separated list of host names that are allowed in schema registry URLs when authentication is disabled; * allows any name. If set, anyone who can reach the port can change schemas. If empty, only local clients are accepted.");
-public static final Setting<Integer> AMQP_PORT = Setting.number(
+    public static final Setting<String> SCHEMA_REGISTRY_ALLOWED_HOSTS = Setting.text(
+            "schema-registry.allowed-hosts",
+            "",
+            "Comma-separated list of host names that are allowed in schema registry URLs when authentication is disabled; * allows any name. If set, anyone who can reach the port can change schemas. If empty, only local clients are accepted.");
+    public static final Setting<Integer> AMQP_PORT = Setting.number(
             "amqp.port",
             -1,
             65_535,
@@ -723,7 +725,8 @@ public static final Setting<Integer> AMQP_PORT = Setting.number(
             AMQP_KEEP_DONE_TIME,
             AMQP_KEEP_DONE_BYTES,
             SCHEMA_REGISTRY_PORT,
-            SCHEMA_REGISTRY_HOST, SCHEMA_REGISTRY_ALLOWED_HOSTS,
+            SCHEMA_REGISTRY_HOST,
+            SCHEMA_REGISTRY_ALLOWED_HOSTS,
             SECURITY,
             TLS_CERTIFICATE,
             TLS_KEY,

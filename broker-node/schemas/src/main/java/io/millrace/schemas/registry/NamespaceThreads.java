@@ -13,7 +13,9 @@ public final class NamespaceThreads {
     private final LoadingCache<Namespace, FairExecutor> shares;
 
     public NamespaceThreads(Executor pool, int threadsPerNamespace) {
-        shares = CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(() -> new FairExecutor(pool, threadsPerNamespace)));
+        shares = CacheBuilder.newBuilder()
+                .weakValues()
+                .build(CacheLoader.from(() -> new FairExecutor(pool, threadsPerNamespace)));
     }
 
     public Executor of(Namespace namespace) {

@@ -80,7 +80,10 @@ final class RegistryWriter {
         Topic topic = reader.topic(namespace);
         long epoch = topic == null ? SchemasTopic.NO_EPOCH : appends.epoch(topic);
         return new RegistryChanges.Epoch(
-                epoch, stored -> topic != null && SchemasTopic.mayHaveLostIds(core.metadata().image(), topic, stored, epoch), core.appends().wallClock().millis());
+                epoch,
+                stored -> topic != null
+                        && SchemasTopic.mayHaveLostIds(core.metadata().image(), topic, stored, epoch),
+                core.appends().wallClock().millis());
     }
 
     <T> Decision<T> write(Namespace namespace, Function<RegistryState, Decision<T>> decide, long deadlineNanos) {

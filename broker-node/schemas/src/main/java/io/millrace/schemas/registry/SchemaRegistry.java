@@ -81,7 +81,8 @@ public final class SchemaRegistry {
                 (double) cache.sum(RegistryState::skippedRecords));
     }
 
-    public Executor executor(Namespace namespace) { return threads.of(namespace);
+    public Executor executor(Namespace namespace) {
+        return threads.of(namespace);
     }
 
     /** Returns a catalog with every change that any broker has acknowledged. */

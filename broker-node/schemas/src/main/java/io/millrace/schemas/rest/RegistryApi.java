@@ -1,11 +1,8 @@
 package io.millrace.schemas.rest;
 
-import com.google.common.primitives.Ints;
-import java.time.Duration;
-import io.millrace.broker.name.Namespace;
-import io.millrace.schemas.registry.NamespaceThreads;
 import com.google.common.base.Ascii;
 import com.google.common.base.Strings;
+import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.http.HttpApi;
@@ -15,15 +12,18 @@ import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.manage.JsonFields;
 import io.millrace.broker.manage.JsonValues;
 import io.millrace.broker.metadata.topic.NamespaceAdmin;
+import io.millrace.broker.name.Namespace;
 import io.millrace.common.Faults;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.schemas.registry.NamespaceThreads;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.state.RegistryError;
 import io.millrace.schemas.state.RegistryException;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -39,7 +39,7 @@ public final class RegistryApi implements HttpApi {
     private static final Pattern SCHEMA_BY_ID = Pattern.compile("/schemas/ids/(\\d+)");
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
     private static final int USUAL_LIST_BYTES = 4 << 20;
-private static final Duration MAX_QUEUED = Duration.ofSeconds(15);
+    private static final Duration MAX_QUEUED = Duration.ofSeconds(15);
 
     private final SchemaRegistry registry;
     private final NamespaceAdmin namespaces;
@@ -49,7 +49,8 @@ private static final Duration MAX_QUEUED = Duration.ofSeconds(15);
             "This path is not part of the schema registry of Millrace; see docs/reference/schema-registry-api.md.");
 
     /** @param cachedReads serves known IDs, which must not queue behind requests that wait for a leader */
-    public RegistryApi(SchemaRegistry registry, NamespaceAdmin namespaces, ClientLogins logins, NamespaceThreads cachedReads) {
+    public RegistryApi(
+            SchemaRegistry registry, NamespaceAdmin namespaces, ClientLogins logins, NamespaceThreads cachedReads) {
         this.registry = registry;
         this.namespaces = namespaces;
         this.logins = logins;
@@ -78,26 +79,26 @@ private static final Duration MAX_QUEUED = Duration.ofSeconds(15);
     @Override
     public Executor executor(HttpCall call, Caller caller) {
         Caller requested = caller.in(namespace(call, caller));
-Caller inside = requested.mayEnter() && namespaces.exists(requested.namespace()) ? requested : caller;
-return needsLeader(call, inside) ? registry.executor(inside.namespace()) : cachedReads.of(inside.namespace());
-}
+        Caller inside = requested.mayEnter() && namespaces.exists(requested.namespace()) ? requested : caller;
+        return needsLeader(call, inside) ? registry.executor(inside.namespace()) : cachedReads.of(inside.namespace());
+    }
 
-private static Namespace namespace(HttpCall call, Caller caller) {
-String name = call.header("Millrace-Namespace");
-return name == null ? caller.namespace() : new Namespace(name).checked();
-}
+    private static Namespace namespace(HttpCall call, Caller caller) {
+        String name = call.header("Millrace-Namespace");
+        return name == null ? caller.namespace() : new Namespace(name).checked();
+    }
 
-/** Load balancers check the root path, and must keep a broker that still serves cached IDs. */
-private boolean needsLeader(HttpCall call, Caller caller) {
-Matcher path = SCHEMA_BY_ID.matcher(call.path());
-Integer id = path.matches() ? Ints.tryParse(path.group(1)) : null;
-return id == null ? !call.path().equals("/") : !registry.cached(caller).exists(id);
-}
+    /** Load balancers check the root path, and must keep a broker that still serves cached IDs. */
+    private boolean needsLeader(HttpCall call, Caller caller) {
+        Matcher path = SCHEMA_BY_ID.matcher(call.path());
+        Integer id = path.matches() ? Ints.tryParse(path.group(1)) : null;
+        return id == null ? !call.path().equals("/") : !registry.cached(caller).exists(id);
+    }
 
-@Override
-public long maxQueuedNanos() {
-return MAX_QUEUED.toNanos();
-}
+    @Override
+    public long maxQueuedNanos() {
+        return MAX_QUEUED.toNanos();
+    }
 
     @Override
     public long reservedBytes(HttpCall call) {
@@ -111,7 +112,8 @@ return MAX_QUEUED.toNanos();
                 namespaces.enter(caller, namespace(call, caller)),
                 new JsonFields(match.variables()),
                 new JsonFields(match.query()),
-                body, Boolean.parseBoolean(call.header("Confluent-Accept-Unknown-Properties")));
+                body,
+                Boolean.parseBoolean(call.header("Confluent-Accept-Unknown-Properties")));
         String accepted = Strings.nullToEmpty(call.header("Accept"));
         String type = accepted.contains("application/json") && !accepted.contains(CONTENT_TYPE)
                 ? "application/json"

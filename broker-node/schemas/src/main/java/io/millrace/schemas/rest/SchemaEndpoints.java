@@ -136,8 +136,10 @@ record SchemaEndpoints(SchemaRegistry registry) {
                 json.number("id", 0),
                 json.number("version", 0));
         SchemaVersion stored = registry.register(request.caller(), registration).version();
-// Old Java clients reject any other field than the ID.
-return request.acceptsNewFields() ? Map.of("id", stored.id(), "version", stored.version()) : Map.of("id", stored.id());
+        // Old Java clients reject any other field than the ID.
+        return request.acceptsNewFields()
+                ? Map.of("id", stored.id(), "version", stored.version())
+                : Map.of("id", stored.id());
     }
 
     private Object deleteSubject(RegistryRequest request) {

@@ -147,8 +147,8 @@ public record RegistryChanges(SchemaResolver resolver, long maxHeapBytes) {
 
     private int nextId(Epoch epoch) {
         int highest = state().content.highestId;
-boolean skips = epoch.mayHaveLostIds().test(state().content.idEpoch);
-return successor(skips ? SkippedIds.last(highest, epoch.nowMillis()) : highest, "ID");
+        boolean skips = epoch.mayHaveLostIds().test(state().content.idEpoch);
+        return successor(skips ? SkippedIds.last(highest, epoch.nowMillis()) : highest, "ID");
     }
 
     private static int successor(long last, String kind) {

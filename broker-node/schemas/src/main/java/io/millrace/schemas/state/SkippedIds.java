@@ -8,7 +8,8 @@ import java.time.Instant;
  */
 final class SkippedIds {
     private static final long MINIMUM = 100_000;
-    private static final long ORIGIN_MILLIS = Instant.parse("2025-01-01T00:00:00Z").toEpochMilli();
+    private static final long ORIGIN_MILLIS =
+            Instant.parse("2025-01-01T00:00:00Z").toEpochMilli();
 
     /** The seconds wrap after 31 years, so that a wrong clock cannot use up the IDs. */
     private static final long PERIOD_SECONDS = 1_000_000_000;

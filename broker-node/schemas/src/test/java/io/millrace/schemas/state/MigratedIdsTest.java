@@ -42,19 +42,19 @@ final class MigratedIdsTest {
         assertThat(log.register("adopted", avro("'int'")).id()).isEqualTo(id);
     }
 
-@ParameterizedTest
-@CsvSource({"7,2027", "900000000,2027", "7,2200"})
-void aSecondRestoreOfOneStateAvoidsTheIdsOfTheFirst(int highestId, int year) {
-log.change(changes -> changes.setMode("imported", Mode.IMPORT, false));
-log.register("imported", avro("'int'"), highestId, 1);
-RegistryState backup = log.state;
-log.epoch++;
-log.nowMillis = Instant.parse(year + "-03-01T09:00:00Z").toEpochMilli();
-int first = log.register("added", avro("'long'")).id();
-assertThat(first).isGreaterThan(highestId + 100_000);
+    @ParameterizedTest
+    @CsvSource({"7,2027", "900000000,2027", "7,2200"})
+    void aSecondRestoreOfOneStateAvoidsTheIdsOfTheFirst(int highestId, int year) {
+        log.change(changes -> changes.setMode("imported", Mode.IMPORT, false));
+        log.register("imported", avro("'int'"), highestId, 1);
+        RegistryState backup = log.state;
+        log.epoch++;
+        log.nowMillis = Instant.parse(year + "-03-01T09:00:00Z").toEpochMilli();
+        int first = log.register("added", avro("'long'")).id();
+        assertThat(first).isGreaterThan(highestId + 100_000);
 
-log.state = backup;
-log.nowMillis += 600_000;
-assertThat(log.register("added", avro("'string'")).id()).isEqualTo(first + 600);
-}
+        log.state = backup;
+        log.nowMillis += 600_000;
+        assertThat(log.register("added", avro("'string'")).id()).isEqualTo(first + 600);
+    }
 }

@@ -18,7 +18,7 @@ final class RegistryLog {
     final List<RegistryRecord> records = new ArrayList<>();
     RegistryState state = RegistryState.EMPTY;
     long epoch;
-long nowMillis;
+    long nowMillis;
     long maxHeapBytes = Long.MAX_VALUE;
 
     static SchemaSource avro(String text, SchemaReference... references) {
@@ -57,7 +57,7 @@ long nowMillis;
     }
 
     RegistryChanges.Epoch currentEpoch() {
-        return new RegistryChanges.Epoch(epoch, stored -> stored >= 0 && stored != epoch , nowMillis);
+        return new RegistryChanges.Epoch(epoch, stored -> stored >= 0 && stored != epoch, nowMillis);
     }
 
     /** Appends a record of another registry, in which apostrophes stand for quotes. */

@@ -1,13 +1,13 @@
 package io.millrace.broker.start;
 
-import io.millrace.schemas.registry.NamespaceThreads;
-import io.millrace.broker.http.AllowedHosts;
 import io.millrace.broker.config.Security;
 import io.millrace.broker.config.Settings;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.frontend.ProtocolPorts;
+import io.millrace.broker.http.AllowedHosts;
+import io.millrace.schemas.registry.NamespaceThreads;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.rest.RegistryApi;
 import java.util.List;
@@ -35,11 +35,11 @@ public final class SchemaParts {
     }
 
     /** Returns a pool of which each namespace can occupy half. */
-private static NamespaceThreads sharedPool(Host host, String name, int threads) {
-return new NamespaceThreads(host.parts().pool(name, threads), threads / 2);
-}
+    private static NamespaceThreads sharedPool(Host host, String name, int threads) {
+        return new NamespaceThreads(host.parts().pool(name, threads), threads / 2);
+    }
 
-/** Opens the port of the REST API if a setting enables it. */
+    /** Opens the port of the REST API if a setting enables it. */
     static List<OpenPort> listen(Host host, Core core, FrontEndContext context, SchemaRegistry registry) {
         RegistryApi api = new RegistryApi(
                 registry, core.namespaces(), core.clientLogins(), sharedPool(host, "schema-ids", ID_THREADS));
@@ -54,7 +54,10 @@ return new NamespaceThreads(host.parts().pool(name, threads), threads / 2);
         ports.listen(
                 RegistryApi.PORT_NAME,
                 Settings.SCHEMA_REGISTRY_PORT,
-                host.config().schemaRegistry(), new AllowedHosts(Settings.SCHEMA_REGISTRY_ALLOWED_HOSTS.key(), host.config().listen().schemaRegistryHosts()),
+                host.config().schemaRegistry(),
+                new AllowedHosts(
+                        Settings.SCHEMA_REGISTRY_ALLOWED_HOSTS.key(),
+                        host.config().listen().schemaRegistryHosts()),
                 api);
         return ports.all();
     }

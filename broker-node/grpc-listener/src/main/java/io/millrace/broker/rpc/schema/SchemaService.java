@@ -1,8 +1,8 @@
 package io.millrace.broker.rpc.schema;
 
-import io.millrace.broker.rpc.call.Callers;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.PooledCalls;
 import io.millrace.common.Faults;
@@ -35,7 +35,8 @@ public final class SchemaService extends SchemaServiceGrpc.SchemaServiceImplBase
 
     public SchemaService(SchemaRegistry registry, Errors errors, LongSupplier nanos) {
         this.registry = registry;
-        this.calls = new PooledCalls(task -> registry.executor(Callers.current().namespace()).execute(task), errors);
+        this.calls = new PooledCalls(
+                task -> registry.executor(Callers.current().namespace()).execute(task), errors);
         this.encoding = new ValueEncoding(nanos);
     }
 

@@ -1,6 +1,5 @@
 package io.millrace.broker.rpc.transport;
 
-import io.millrace.broker.admission.FairExecutor;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -15,6 +14,7 @@ import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.NettyServerBuilder;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.FairExecutor;
 import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.rpc.call.AnswerMemory;

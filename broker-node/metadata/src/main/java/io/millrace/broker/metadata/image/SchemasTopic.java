@@ -1,9 +1,9 @@
 package io.millrace.broker.metadata.image;
 
-import io.millrace.internal.v1.RestoreRow;
 import com.google.common.collect.Maps;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.internal.v1.RestoreRow;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,8 +31,6 @@ public final class SchemasTopic {
 
     /** The stored epoch of a topic in which the built-in registry has not assigned, imported or adopted an ID. */
     public static final long NO_EPOCH = -1;
-
-    
 
     private static final List<TopicSetting> FIXED = List.of(
             TopicSetting.CLEANUP_POLICY,
@@ -129,7 +127,8 @@ public final class SchemasTopic {
      * @param epoch the present leader epoch
      */
     public static boolean mayHaveLostIds(ClusterImage image, Topic topic, long storedEpoch, long epoch) {
-return storedEpoch == NO_EPOCH ? topic.mode().isFailover() || image.backups().restore().getState() != RestoreRow.State.NONE
-: Math.abs(epoch - storedEpoch) >= RecoveryChanges.TERM_GAP;
+        return storedEpoch == NO_EPOCH
+                ? topic.mode().isFailover() || image.backups().restore().getState() != RestoreRow.State.NONE
+                : Math.abs(epoch - storedEpoch) >= RecoveryChanges.TERM_GAP;
     }
 }

@@ -5,11 +5,11 @@ import static io.millrace.broker.metadata.image.ClusterImageTest.formed;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.internal.v1.RestoreRow;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.link.Mirror;
 import io.millrace.broker.metadata.scale.ReassignmentChanges;
 import io.millrace.broker.name.Namespace;
+import io.millrace.internal.v1.RestoreRow;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -71,19 +71,25 @@ final class SchemasTopicTest {
 
     @Test
     void idsAreSkippedAfterARecoveryButNotAfterAMove() {
-        assertThat(SchemasTopic.mayHaveLostIds(image, topic, 5, 5 + RecoveryChanges.TERM_GAP)).isTrue();
-assertThat(SchemasTopic.mayHaveLostIds(image, topic, 5, 50 + ReassignmentChanges.EPOCH_GAP)).isFalse();
+        assertThat(SchemasTopic.mayHaveLostIds(image, topic, 5, 5 + RecoveryChanges.TERM_GAP))
+                .isTrue();
+        assertThat(SchemasTopic.mayHaveLostIds(image, topic, 5, 50 + ReassignmentChanges.EPOCH_GAP))
+                .isFalse();
     }
 
     @Test
     void theIdsOfAnotherRegistryAreSkippedAfterAFailoverOrARestore() {
-        RestoreRow done = RestoreRow.newBuilder().setState(RestoreRow.State.DONE).build();
-ClusterImage restored = image.next().backups(image.backups().withRestore(done)).build();
-Topic failedOver = topic.withMode(topic.mode().asFailover(true));
+        RestoreRow done =
+                RestoreRow.newBuilder().setState(RestoreRow.State.DONE).build();
+        ClusterImage restored =
+                image.next().backups(image.backups().withRestore(done)).build();
+        Topic failedOver = topic.withMode(topic.mode().asFailover(true));
 
-assertThat(SchemasTopic.mayHaveLostIds(image, topic, SchemasTopic.NO_EPOCH, 1_000_001)).isFalse();
-assertThat(SchemasTopic.mayHaveLostIds(image, failedOver, SchemasTopic.NO_EPOCH, 1_000_001)).isTrue();
-assertThat(SchemasTopic.mayHaveLostIds(restored, topic, SchemasTopic.NO_EPOCH, 1_000_001)).isTrue();
-
+        assertThat(SchemasTopic.mayHaveLostIds(image, topic, SchemasTopic.NO_EPOCH, 1_000_001))
+                .isFalse();
+        assertThat(SchemasTopic.mayHaveLostIds(image, failedOver, SchemasTopic.NO_EPOCH, 1_000_001))
+                .isTrue();
+        assertThat(SchemasTopic.mayHaveLostIds(restored, topic, SchemasTopic.NO_EPOCH, 1_000_001))
+                .isTrue();
     }
 }
