@@ -239,6 +239,7 @@ final class SearchTest {
         assertThatThrownBy(() -> values(search.ranges(List.of(new OffsetRange(0, 0, 100), new OffsetRange(0, 5, 10)))))
                 .hasMessageContaining("only one range");
         assertThat(values(queue.search(QueueInspector.View.DEAD))).isEmpty();
+        assertThatThrownBy(() -> values(queue.search().field("", null))).hasMessageContaining("needs a path");
         assertThatThrownBy(() -> values(queue.search().newestFirst())).isInstanceOf(InvalidRequestException.class);
     }
 
@@ -255,6 +256,7 @@ final class SearchTest {
                             topic,
                             true,
                             QueueSettings.DEFAULT.withLimits(new QueueLimits(Duration.ZERO, 1, 0, false)));
+            writer.queues().create("unlimited", topic, true, QueueSettings.DEFAULT);
             producer.send(record("k", "original")).join();
             producer.send(record("k", "later")).join();
             await().atMost(PATIENCE).until(() -> writer.queues().dead(topic, 10).size() == 1);
@@ -266,12 +268,16 @@ final class SearchTest {
         }
         try (TestBroker own = TestBroker.start(data, "storage.shards=1");
                 MillraceClient reader = Millrace.connect("127.0.0.1:" + own.port("grpc"))) {
-            SearchProgress end = reader.queues()
-                    .inspect(topic)
-                    .search(QueueInspector.View.DEAD)
-                    .run(record -> {});
-            assertThat(end.unparsedRecords()).isOne();
-            assertThat(end.unparsedReason()).contains("damaged");
+            QueueInspector ready = reader.queues().inspect("unlimited");
+            for (SearchBuilder search : List.of(
+                    ready.search(),
+                    ready.search(QueueInspector.View.READY),
+                    reader.queues().inspect(topic).search(QueueInspector.View.DEAD))) {
+                SearchProgress end = search.run(record -> {});
+                assertThat(end.unparsedRecords()).as("%s", end).isOne();
+                assertThat(end.unparsedReason()).contains("damaged");
+            }
+            assertThat(values(ready.search())).containsExactly("later");
         }
     }
 

@@ -25,7 +25,6 @@ import io.millrace.v1.BrowseQueueResponse;
 import io.millrace.v1.BrowsedMessage;
 import io.millrace.v1.MessageView;
 import io.millrace.v1.QueueServiceGrpc;
-import io.millrace.v1.SearchedMessages;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -115,11 +114,13 @@ record MessagePages(QueueCore queues, OperatorRequests routed, RecordDecoder dec
 
     private BrowseQueueResponse atLeader(Named queue, BrowseQueueRequest request) {
         BrowseQueueResponse page = routed.atLeader(
-                queue.topic(), request.getPartition(), QueueServiceGrpc.getBrowseQueueMethod(), request, own -> {
-                    MessageScan scan =
-                            MessageScan.atLeader(queues, queue, own.getPartition(), own.getView(), deadlines.ofCall());
-                    return own.hasSearch() ? matches(scan, own) : page(scan, own);
-                });
+                queue.topic(),
+                request.getPartition(),
+                QueueServiceGrpc.getBrowseQueueMethod(),
+                request,
+                own -> page(
+                        MessageScan.atLeader(queues, queue, own.getPartition(), own.getView(), deadlines.ofCall()),
+                        own));
         if (page.getView() != request.getView() || page.hasSearched() != request.hasSearch()) {
             throw Faults.failed(
                     ErrorCode.UNSUPPORTED_VERSION,
@@ -131,6 +132,17 @@ record MessagePages(QueueCore queues, OperatorRequests routed, RecordDecoder dec
     }
 
     private BrowseQueueResponse page(MessageScan scan, BrowseQueueRequest request) {
+        MessageScan.Step step = request.hasSearch() ? scan.step(request.getFromOffset()) : firstMessages(scan, request);
+        BrowseQueueResponse.Builder page = BrowseQueueResponse.newBuilder().setView(request.getView());
+        if (request.getWithContent()) {
+            step = step.first(addWithContent(page, scan, step, request));
+        } else {
+            step.messages().forEach(state -> page.addMessages(message(scan, state, null, request)));
+        }
+        return (step.next() == Long.MAX_VALUE ? page : page.setNextOffset(step.next())).build();
+    }
+
+    private MessageScan.Step firstMessages(MessageScan scan, BrowseQueueRequest request) {
         long endNanos = deadlines.ofCallAtMost(WORK);
         List<QueueRecord> found = new ArrayList<>();
         long next = request.getFromOffset();
@@ -139,46 +151,37 @@ record MessagePages(QueueCore queues, OperatorRequests routed, RecordDecoder dec
             found.addAll(step.messages());
             next = step.next();
         } while (next != Long.MAX_VALUE && found.size() < request.getLimit() && isBefore(endNanos));
-        MessageScan.Step wanted = new MessageScan.Step(found, next).first(request.getLimit());
-        List<BrowsedMessage> messages = messages(scan, wanted, request);
-        long end = wanted.first(messages.size()).next();
-        BrowseQueueResponse.Builder page =
-                BrowseQueueResponse.newBuilder().setView(request.getView()).addAllMessages(messages);
-        return (end == Long.MAX_VALUE ? page : page.setNextOffset(end)).build();
+        return new MessageScan.Step(found, next).first(request.getLimit());
     }
 
-    /** Searches the messages of one read, until the page is full. */
-    private BrowseQueueResponse matches(MessageScan scan, BrowseQueueRequest request) {
+    /** Adds the messages of one read that match the search, if any, until the page is full. Returns how many it examined. */
+    private int addWithContent(
+            BrowseQueueResponse.Builder page, MessageScan scan, MessageScan.Step step, BrowseQueueRequest request) {
         SearchFilter filter = new SearchFilter(request.getSearch(), QueueEntry.resource(request.getQueue()), decoder);
-        BrowseQueueResponse.Builder page = BrowseQueueResponse.newBuilder().setView(request.getView());
-        SearchedMessages.Builder searched = page.getSearchedBuilder();
-        MessageScan.Step step = scan.step(request.getFromOffset());
         int count = 0;
+        long readBytes = 0;
+        long pageBytes = 0;
         try (Loaded<RecordSource.Selected> loaded = load(scan, step)) {
-            long bytes = 0;
             for (QueueRecord state : step.within(loaded.value()).messages()) {
-                count++;
                 LogRecord record = loaded.value().records().get(state.offset());
-                if (record == null) {
-                    if (loaded.value().damaged().contains(state.offset())) {
-                        filter.skip("The stored record is damaged, or missing from the object store.");
-                    }
-                    continue;
-                }
-                searched.setBytes(searched.getBytes() + length(record.key()) + length(record.value()));
-                if (filter.matches(record)) {
+                count++;
+                readBytes += record == null ? 0 : length(record.key()) + length(record.value());
+                if (!request.hasSearch() || (record != null && filter.matches(record))) {
                     BrowsedMessage message = message(scan, state, record, request);
                     page.addMessages(message);
-                    bytes += weight(message);
+                    pageBytes += weight(message);
+                } else if (loaded.value().damaged().contains(state.offset())) {
+                    filter.skip("The stored record is damaged, or missing from the object store.");
                 }
-                if (page.getMessagesCount() == request.getLimit() || isFull(bytes)) {
+                if (page.getMessagesCount() == request.getLimit() || isFull(pageBytes)) {
                     break;
                 }
             }
         }
-        searched.setCount(count).setUnparsed(filter.unparsed());
-        long next = step.first(count).next();
-        return (next == Long.MAX_VALUE ? page : page.setNextOffset(next)).build();
+        if (request.hasSearch()) {
+            page.getSearchedBuilder().setCount(count).setBytes(readBytes).setUnparsed(filter.unparsed());
+        }
+        return count;
     }
 
     private static int length(byte @Nullable [] bytes) {
@@ -192,29 +195,6 @@ record MessagePages(QueueCore queues, OperatorRequests routed, RecordDecoder dec
 
     private boolean isFull(long pageBytes) {
         return pageBytes >= PAGE_BYTES || decoder.outputBytes() >= DecodedWire.WORK_BYTES;
-    }
-
-    /** Converts as many of the first messages as fit into a page. */
-    private List<BrowsedMessage> messages(MessageScan scan, MessageScan.Step step, BrowseQueueRequest request) {
-        if (!request.getWithContent()) {
-            return step.messages().stream()
-                    .map(state -> message(scan, state, null, request))
-                    .toList();
-        }
-        try (Loaded<RecordSource.Selected> loaded = load(scan, step)) {
-            List<BrowsedMessage> messages = new ArrayList<>();
-            long bytes = 0;
-            for (QueueRecord state : step.within(loaded.value()).messages()) {
-                if (isFull(bytes)) {
-                    break;
-                }
-                BrowsedMessage message =
-                        message(scan, state, loaded.value().records().get(state.offset()), request);
-                messages.add(message);
-                bytes += weight(message);
-            }
-            return messages;
-        }
     }
 
     private BrowsedMessage message(
