@@ -24,9 +24,6 @@ import java.util.function.Consumer;
 
 /** Searches the messages of a queue, one partition and one page at a time. Thread safe. */
 record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implements SearchBuilder.Target {
-    /** An older broker refuses the view of all states with this message, and ignores the search in other views. */
-    private static final String UNKNOWN_VIEW = "The view is unknown";
-
     @Override
     public SearchProgress search(
             SearchRequest request, Consumer<ConsumerRecord> matches, Consumer<SearchProgress> listener) {
@@ -60,14 +57,23 @@ record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implement
 
     private BrowseQueueResponse searchPage(BrowseQueueRequest request) {
         try {
-            BrowseQueueResponse page = brokers.call(Unary.of(getBrowseQueueMethod()), request);
-            if (page.hasSearched()) {
-                return page;
-            }
+            return searchOrFail(request);
         } catch (InvalidRequestException e) {
-            if (!String.valueOf(e.getMessage()).contains(UNKNOWN_VIEW)) {
-                throw e;
+            if (view == MessageView.VIEW_ALL) {
+                // An older broker refuses this view. Its response for another view shows whether that was the cause.
+                var unused = searchOrFail(request.toBuilder()
+                        .setView(MessageView.VIEW_DEAD)
+                        .setLimit(1)
+                        .build());
             }
+            throw e;
+        }
+    }
+
+    private BrowseQueueResponse searchOrFail(BrowseQueueRequest request) {
+        BrowseQueueResponse page = brokers.call(Unary.of(getBrowseQueueMethod()), request);
+        if (page.hasSearched()) {
+            return page;
         }
         throw Faults.failed(
                 ErrorCode.UNSUPPORTED_VERSION,
@@ -145,7 +151,8 @@ record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implement
                     searched.getBytes(),
                     List.copyOf(remaining),
                     searched.getUnparsed().getCount(),
-                    searched.getUnparsed().getReason());
+                    searched.getUnparsed().getReason(),
+                    false);
         }
 
         private State state() {

@@ -11,6 +11,8 @@ import java.util.List;
  * @param remaining what was not scanned yet; pass it to {@link SearchBuilder#ranges} to resume, unless it is empty
  * @param unparsedRecords the number of records that may have been missed, because they could not be decoded or are not JSON
  * @param unparsedReason the reason for one of them
+ * @param comparedBytesOnly whether a broker of an older release has applied a key, text or field condition. It neither finds
+ *     nor counts matches in records with a schema, in escaped text, or in fields whose name has a dot
  */
 public record SearchProgress(
         State state,
@@ -19,7 +21,8 @@ public record SearchProgress(
         long scannedBytes,
         List<OffsetRange> remaining,
         long unparsedRecords,
-        String unparsedReason) {
+        String unparsedReason,
+        boolean comparedBytesOnly) {
     public SearchProgress {
         remaining = List.copyOf(remaining);
     }
@@ -27,7 +30,7 @@ public record SearchProgress(
     /** Creates the progress of a search without unparsed records. */
     public SearchProgress(
             State state, long scannedOffsets, long totalOffsets, long scannedBytes, List<OffsetRange> remaining) {
-        this(state, scannedOffsets, totalOffsets, scannedBytes, remaining, 0, "");
+        this(state, scannedOffsets, totalOffsets, scannedBytes, remaining, 0, "", false);
     }
 
     /** Whether the search has ended, and why. */
@@ -39,7 +42,7 @@ public record SearchProgress(
         TIME_LIMIT
     }
 
-    static SearchProgress of(SearchResponse wire) {
+    static SearchProgress of(SearchResponse wire, boolean comparedBytesOnly) {
         State state = switch (wire.getEnd()) {
             case SEARCH_RUNNING, UNRECOGNIZED -> State.RUNNING;
             case SEARCH_COMPLETE -> State.COMPLETE;
@@ -54,6 +57,7 @@ public record SearchProgress(
                 wire.getScannedBytes(),
                 wire.getRemainingList().stream().map(OffsetRange::fromWire).toList(),
                 wire.getUnparsed().getCount(),
-                wire.getUnparsed().getReason());
+                wire.getUnparsed().getReason(),
+                comparedBytesOnly);
     }
 }

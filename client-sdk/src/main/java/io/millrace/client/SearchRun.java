@@ -28,6 +28,7 @@ final class SearchRun {
     private final SearchLimits limits;
     private long matchesLeft;
     private boolean isAnswering;
+    private boolean comparedBytesOnly;
 
     /** The last response, with the totals of all calls. */
     private SearchResponse progress = SearchResponse.getDefaultInstance();
@@ -52,12 +53,12 @@ final class SearchRun {
         for (int failures = 1; ; failures++) {
             FaultException failure = scan(next);
             if (failure == null || progress.getEnd() != SearchEnd.SEARCH_RUNNING) {
-                return SearchProgress.of(progress);
+                return SearchProgress.of(progress, comparedBytesOnly);
             }
             SearchEnd end = end();
             if (end != SearchEnd.SEARCH_RUNNING) {
                 report(progress.toBuilder().setEnd(end));
-                return SearchProgress.of(progress);
+                return SearchProgress.of(progress, comparedBytesOnly);
             }
             if (!brokers.cluster().pauseBefore(endNanos, failures)) {
                 throw failure;
@@ -88,6 +89,8 @@ final class SearchRun {
                             "The broker runs an older release, which cannot return the newest records first. Upgrade it first.");
                 }
                 isAnswering = true;
+                // A broker that decodes records always reports the unparsed ones, even if there are none.
+                comparedBytesOnly |= !response.hasUnparsed() && comparesContent();
                 response.getRecordsList().forEach(matches);
                 matchesLeft -= response.getRecordsCount();
                 report(response.toBuilder()
@@ -106,9 +109,13 @@ final class SearchRun {
         }
     }
 
+    private boolean comparesContent() {
+        return request.hasKey() || !request.getText().isEmpty() || request.getFieldsCount() > 0;
+    }
+
     private void report(SearchResponse.Builder totals) {
         progress = totals.build();
-        listener.accept(SearchProgress.of(progress));
+        listener.accept(SearchProgress.of(progress, comparedBytesOnly));
     }
 
     /** Returns why nothing is left to do, if a call has failed just before it could report that. */

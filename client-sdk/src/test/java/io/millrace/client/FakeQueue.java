@@ -70,8 +70,7 @@ final class FakeQueue extends QueueServiceGrpc.QueueServiceImplBase {
     @Override
     public void browseQueue(BrowseQueueRequest request, StreamObserver<BrowseQueueResponse> to) {
         if (request.getView() == MessageView.VIEW_ALL) {
-            Fault refusal =
-                    Fault.of(ErrorCode.INVALID_REQUEST, "", "The view is unknown, or max_value_bytes is negative.");
+            Fault refusal = Fault.of(ErrorCode.INVALID_REQUEST, "", "Refused.");
             to.onError(FakeBroker.status(refusal));
         } else {
             to.onNext(

@@ -10,6 +10,7 @@ import io.millrace.error.Fault;
 import io.millrace.v1.SearchEnd;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.SearchResponse;
+import io.millrace.v1.UnparsedRecords;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -91,6 +92,23 @@ class SearchRetryTest {
         assertThatThrownBy(() -> search(SearchBuilder::newestFirst, completing(0)))
                 .hasMessageContaining("UNSUPPORTED_VERSION");
         assertThat(found).isEmpty();
+    }
+
+    @Test
+    void reportsThatAnOlderBrokerHasNotDecodedAPartOfTheRecords() {
+        SearchReply current = new SearchReply(
+                List.of(scanned(4, 10).toBuilder()
+                        .setUnparsed(UnparsedRecords.getDefaultInstance())
+                        .setEnd(SearchEnd.SEARCH_COMPLETE)
+                        .build()),
+                null);
+        UnaryOperator<SearchBuilder> byField = all -> all.field("item", "tea");
+
+        assertThat(search(byField, failing(NO_LEADER, scanned(0, 4)), current).comparedBytesOnly())
+                .isTrue();
+        assertThat(search(byField, current).comparedBytesOnly()).isFalse();
+        assertThat(search(all -> all.header("source", null), completing(0)).comparedBytesOnly())
+                .isFalse();
     }
 
     @Test

@@ -191,7 +191,8 @@ public final class ConsumeCommand extends ClientCommand {
             ConsumeRun run = new ConsumeRun(
                     terminal,
                     decodes
-                            ? new DecodedSource(source, new Decoding(client, terminal, Decoding.Mode.FOR_SCRIPTS))
+                            ? new DecodedSource(
+                                    source, new Decoding(client, terminal, Decoding.Mode.FOR_SCRIPTS), any -> true)
                             : source,
                     terminal.outIsTerminal() ? RecordFormat.legible(recordFormat()) : recordFormat(),
                     new ConsumeRun.Limits(max == null ? Long.MAX_VALUE : max, follow, ends),

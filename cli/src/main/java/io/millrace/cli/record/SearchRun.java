@@ -43,11 +43,7 @@ final class SearchRun {
                     .println("found " + Figures.count(matches, "record") + " among "
                             + Figures.count(end.scannedOffsets()) + " (" + Figures.bytes(end.scannedBytes()) + ") in "
                             + Figures.duration(progress.elapsed()));
-            if (end.unparsedRecords() > 0) {
-                terminal.err()
-                        .println("skipped " + Figures.count(end.unparsedRecords(), "record")
-                                + " that could not be parsed, for example: " + Legible.text(end.unparsedReason()));
-            }
+            reportOmissions(end, terminal);
             return switch (end.state()) {
                 case COMPLETE -> ExitCode.OK;
                 case MATCH_LIMIT -> stopped("reached --max", ExitCode.OK);
@@ -61,6 +57,20 @@ final class SearchRun {
             throw e;
         } catch (UncheckedIOException e) {
             return ExitCode.OK; // Main reports a failed write, unless the pipe was closed
+        }
+    }
+
+    static void reportOmissions(SearchProgress end, Terminal terminal) {
+        if (end.unparsedRecords() > 0) {
+            terminal.err()
+                    .println("skipped " + Figures.count(end.unparsedRecords(), "record")
+                            + " that could not be parsed, for example: " + Legible.text(end.unparsedReason()));
+        }
+        if (end.comparedBytesOnly()) {
+            terminal.err()
+                    .println(
+                            "millrace: matches may be missing: the broker runs an older release, which does not"
+                                    + " decode records with a schema, escaped text or field names with dots. Upgrade it, and search again.");
         }
     }
 

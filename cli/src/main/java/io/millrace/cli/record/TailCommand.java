@@ -8,7 +8,6 @@ import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Legible;
 import io.millrace.cli.source.ConsumerSource;
 import io.millrace.cli.source.DecodedSource;
-import io.millrace.cli.source.SiftedSource;
 import io.millrace.cli.source.WatchedSource;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
@@ -114,10 +113,9 @@ public final class TailCommand extends ClientCommand {
                     .forEach((partition, place) -> consumer.seek(partition, place.offset()));
             ConsumeRun run = new ConsumeRun(
                     terminal,
-                    new SiftedSource(
-                            new DecodedSource(
-                                    WatchedSource.of(new ConsumerSource(consumer, false), partitions, terminal),
-                                    display.decoding(client, terminal)),
+                    new DecodedSource(
+                            WatchedSource.of(new ConsumerSource(consumer, false), partitions, terminal),
+                            display.decoding(client, terminal),
                             this::isWanted),
                     display.format(terminal, pattern),
                     new ConsumeRun.Limits(max == null ? Long.MAX_VALUE : max, true, Map.of()),

@@ -6,10 +6,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes the records of a source. They can grow a lot, so it may return one poll of the source in several parts. */
-public record DecodedSource(RecordSource source, Decoding decoding) implements RecordSource {
+/** Decodes and filters the records of a source. They can grow a lot, so it may return one poll in several parts. */
+public record DecodedSource(RecordSource source, Decoding decoding, Predicate<ConsumerRecord> isWanted)
+        implements RecordSource {
     private static final int POLL_BYTES = 4 << 20;
 
     @Override
@@ -20,9 +22,11 @@ public record DecodedSource(RecordSource source, Decoding decoding) implements R
         List<ConsumerRecord> records = new ArrayList<>();
         long bytes = 0;
         while (decoding.hasNext() && bytes < POLL_BYTES) {
-            ConsumerRecord record = decoding.next();
-            records.add(record);
-            bytes += length(record.key()) + length(record.value());
+            ConsumerRecord record = decoding.nextIf(isWanted).orElse(null);
+            if (record != null) {
+                records.add(record);
+                bytes += length(record.key()) + length(record.value());
+            }
         }
         return records;
     }

@@ -17,7 +17,9 @@ import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,18 +71,44 @@ public final class Decoding {
 
     /** Returns the oldest record that was added. */
     public ConsumerRecord next() {
-        DecodedRecord result = mode == Mode.OFF ? null : decodeNext();
-        ConsumerRecord record = pending.remove();
-        if (result == null) {
-            return record;
-        }
+        return printed(take());
+    }
+
+    /** As {@link #next}, but drops the record unless its stored or its decoded form is wanted. */
+    Optional<ConsumerRecord> nextIf(Predicate<ConsumerRecord> isWanted) {
+        DecodedRecord result = take();
+        boolean isMatch = isWanted.test(result.stored()) || (hasSchemaId(result) && isWanted.test(content(result)));
+        return isMatch ? Optional.of(printed(result)) : Optional.empty();
+    }
+
+    private DecodedRecord take() {
+        DecodedRecord result = mode == Mode.OFF ? new DecodedRecord(pending.element(), null, null) : decodeNext();
+        pending.remove();
+        return result;
+    }
+
+    private static boolean hasSchemaId(DecodedRecord result) {
+        return result.key() != null || result.value() != null;
+    }
+
+    private static ConsumerRecord content(DecodedRecord result) {
+        ConsumerRecord record = result.stored();
+        return with(record, content(record.key(), result.key()), content(record.value(), result.value()));
+    }
+
+    private static byte @Nullable [] content(byte @Nullable [] stored, DecodedRecord.@Nullable Data data) {
+        String json = data == null ? null : data.json();
+        return json == null ? stored : (json.startsWith("\"") ? unquoted(json) : json).getBytes(UTF_8);
+    }
+
+    private static ConsumerRecord with(ConsumerRecord record, byte @Nullable [] key, byte @Nullable [] value) {
         return new ConsumerRecord(
                 record.topic(),
                 record.partition(),
                 record.offset(),
                 record.timestampMillis(),
-                printed(record, "key", record.key(), result.key()),
-                printed(record, "value", record.value(), result.value()),
+                key,
+                value,
                 record.headers(),
                 record.leaderEpoch());
     }
@@ -108,14 +136,18 @@ public final class Decoding {
         }
     }
 
+    private ConsumerRecord printed(DecodedRecord result) {
+        ConsumerRecord record = result.stored();
+        return with(
+                record,
+                printed(record, "key", record.key(), result.key()),
+                printed(record, "value", record.value(), result.value()));
+    }
+
     private byte @Nullable [] printed(
             ConsumerRecord record, String part, byte @Nullable [] stored, DecodedRecord.@Nullable Data data) {
-        if (stored == null || data == null) {
-            return stored;
-        }
-        String json = data.json();
-        if (json != null) {
-            return (json.startsWith("\"") ? unquoted(json) : json).getBytes(UTF_8);
+        if (stored == null || data == null || data.json() != null) {
+            return content(stored, data);
         }
         if (mode == Mode.FOR_READING) {
             return (Legible.bytes(stored) + " (" + data.problem() + ")").getBytes(UTF_8);

@@ -7,6 +7,7 @@ import io.millrace.cli.FakeTerminal;
 import io.millrace.cli.Main;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.SearchProgress;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
 import io.millrace.testkit.MillraceExtension;
@@ -59,8 +60,18 @@ final class SearchCommandsTest {
         send(new byte[1], "{\"to\":\"SFO\"}", "{\"to\":\" SFO\"}", "SFO");
         FakeTerminal spaced = run(0, "search TOPIC -f value --field", "to = SFO");
         assertThat(spaced.out()).isEqualTo("{\"to\":\"SFO\"}\n");
-        assertThat(spaced.err()).contains("skipped 1 record that could not be parsed");
+        assertThat(spaced.err())
+                .contains("skipped 1 record that could not be parsed")
+                .doesNotContain("older release");
         assertThat(run(0, "search TOPIC -f value --field", "to= SFO").out()).isEqualTo("{\"to\":\" SFO\"}\n");
+    }
+
+    @Test
+    void warnsOfAnOlderBroker() {
+        FakeTerminal fake = new FakeTerminal();
+        SearchRun.reportOmissions(
+                new SearchProgress(SearchProgress.State.COMPLETE, 1, 1, 1, List.of(), 0, "", true), fake.plain());
+        assertThat(fake.err()).contains("matches may be missing", "older release");
     }
 
     @Test
@@ -96,6 +107,16 @@ final class SearchCommandsTest {
         }
         assertThat(run(0, "tail TOPIC --from start --max 2").out())
                 .contains(" k {\"a\":1}\n", "\\x02 (Schema 458752 not found");
+    }
+
+    @Test
+    void grepMatchesStoredAndDecodedDataButNotTheReasonOfAFailure() {
+        send(new byte[] {'k'}, "\0\0\7\0\0\2", "\0\0\7\0\0[1, 2]", "\0\0\7\0\0[3, 4]", "not found");
+        assertThat(run(0, "tail TOPIC --from start --max 2 --grep", "not found|1, 2|3,4")
+                        .out()
+                        .lines())
+                .map(line -> line.substring(line.indexOf(" k ")))
+                .containsExactly(" k [1,2]", " k [3,4]");
     }
 
     @Test
