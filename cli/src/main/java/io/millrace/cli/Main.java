@@ -104,18 +104,24 @@ public final class Main {
         line.setExpandAtFiles(false);
         line.setHelpFactory(CommandHelp::new);
         line.setExecutionStrategy(parsed -> {
-            parsed.asCommandLineList().forEach(Main::rejectEmptySelections);
+            parsed.asCommandLineList().forEach(Main::checkSelections);
             return new CommandLine.RunLast().execute(parsed);
         });
         return line;
     }
 
-    /** With unset variables, {@code --range $A,$B} would be the same as no option, and a deletion would select everything. */
-    private static void rejectEmptySelections(CommandLine command) {
+    /**
+     * With unset variables, {@code --range $A,$B} is the same as no option, and selects everything. The commands that
+     * accepted it in an earlier release only warn.
+     */
+    private static void checkSelections(CommandLine command) {
         for (OptionSpec option : command.getParseResult().matchedOptions()) {
             if (SELECTIONS.contains(option.longestName())
                     && option.stringValues().isEmpty()) {
-                throw new ParameterException(command, option.longestName() + " requires at least one value");
+                if (List.of("purge", "redrive").contains(command.getCommandName())) {
+                    throw new ParameterException(command, option.longestName() + " requires at least one value");
+                }
+                command.getErr().println("millrace: " + option.longestName() + " has no value, and is ignored");
             }
         }
     }

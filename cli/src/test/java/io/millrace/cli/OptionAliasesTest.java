@@ -103,11 +103,12 @@ class OptionAliasesTest {
             delimiter = '|',
             value = {
                 "queue purge q --dead --range , | --range requires at least one value",
-                "topic trim t --before end --partition , | --partitions requires at least one value",
+                "topic trim t --before end --partition , | --partitions has no value, and is ignored",
+                "search t --range , --max 0 | must be 1 or more",
                 "queue purge q --dead --range 0:1, | specify either --yes",
                 "topic erase t --partitions 0 --offset 1 | use --yes"
             })
-    void refusesAnEmptySelectionUnderAnyName(String typed, String message) {
+    void reportsAnEmptySelectionUnderAnyName(String typed, String message) {
         FakeTerminal fake = new FakeTerminal();
         assertThat(Main.run(fake.plain(), typed.split(" ", -1))).isEqualTo(2);
         assertThat(fake.err()).contains(message);

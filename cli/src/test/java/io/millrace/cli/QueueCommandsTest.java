@@ -2,13 +2,17 @@ package io.millrace.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.Header;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.QueueWorker;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.Nightly;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -47,7 +51,9 @@ class QueueCommandsTest {
                 .isEqualTo("created queue " + queue + " on topic " + topic + "\n");
         assertThat(run(millrace, 5, "queue", "create", queue, "--topic", topic)).isEmpty();
         assertThat(run(millrace, 0, "queue", "list")).contains(queue, topic, "live");
-        assertThat(run(millrace, 0, "queue", "describe", queue)).contains("ready 3 messages, unacked 0 messages");
+        assertThat(run(millrace, 0, "queue", "describe", queue)).endsWith("\n\npending 3 messages, dead 0 messages\n");
+        assertThat(runOnTerminal(millrace, "", "queue describe " + queue)).isZero();
+        assertThat(fake.out()).contains("ready 3 messages, unacked 0 messages");
         run(millrace, 0, "queue", "browse", queue);
         assertThat(fake.err()).contains("Only messages that wait for a retry", "ready 3 messages");
         assertThat(run(millrace, 0, "consume", "--queue", queue).lines())
@@ -95,6 +101,34 @@ class QueueCommandsTest {
         assertThat(fake.err()).contains("was not published with a delay");
         assertThat(run(millrace, 0, "queue", "delete", queue, "--force")).isEqualTo("deleted queue " + queue + "\n");
         run(millrace, 6, "work", queue, "--exec", "true");
+    }
+
+    @Test
+    @Nightly
+    void delayedMessagesCountAsReadyOnlyWhileTheQueueIsInactive(Sandbox millrace) {
+        String topic = millrace.topic("reminders", 1);
+        String queue = millrace.name("reminders");
+        run(millrace, 0, "queue", "create", queue, "--topic", topic);
+        run(millrace, 0, "queue", "pause", queue);
+        try (Producer producer = millrace.client().newProducer()) {
+            ProducerRecord record = ProducerRecord.of(topic, new byte[] {'k'}, new byte[1]);
+            List.of(record, record, record.deliveredAfter(Duration.ofHours(6)))
+                    .forEach(one -> producer.send(one).join());
+        }
+        awaitCounts(millrace, queue, "ready 3 messages");
+        QueueWorker worker = millrace.client().work(queue).handle(message -> {});
+        try (worker) {
+            awaitCounts(millrace, queue, "ready 2 messages");
+        }
+        awaitCounts(millrace, queue, "ready 3 messages");
+        assertThat(fake.out()).as("the delayed message has no reason").containsPattern("waiting .* -\n");
+    }
+
+    private void awaitCounts(Sandbox millrace, String queue, String counts) {
+        await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> {
+            run(millrace, 0, "queue", "browse", queue);
+            assertThat(fake.err()).contains(counts);
+        });
     }
 
     private int runOnTerminal(Sandbox millrace, String answer, String command) {

@@ -161,6 +161,13 @@ final class QueueBrowseCommand extends ListingCommand {
                 .orElse(entry.browsed().message().lastReason());
     }
 
+    private static String reason(BrowsedMessage one) {
+        if (!one.message().lastReason().isEmpty()) {
+            return one.message().lastReason();
+        }
+        return one.ended().equals("end_unspecified") ? "-" : one.ended();
+    }
+
     private void printFailed(List<BrowsedMessage> messages) {
         if (isForScripts()) {
             printValue(messages);
@@ -178,9 +185,7 @@ final class QueueBrowseCommand extends ListingCommand {
                             ? "-"
                             : Legible.text(one.message().key()),
                     one.changedAt(),
-                    one.message().lastReason().isEmpty()
-                            ? one.ended()
-                            : one.message().lastReason());
+                    reason(one));
         }
         print(table);
     }

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Columns:",
-            "  PENDING   ready and unacked messages together",
+            "  PENDING   ready, delayed and unacked messages together",
             "  RETURNED  pending messages that were requeued",
             "  DEAD      dead and expired messages that the queue keeps",
             "  EXPIRED   messages that have exceeded their TTL so far",
@@ -85,11 +85,13 @@ final class QueueDescribeCommand extends ListingCommand {
             print(parked);
         }
         print("");
-        MessageCounts.of(client, name).ifPresent(this::print);
         print("pending " + Figures.count(pending, "message") + ", dead " + Figures.count(dead, "message"));
         if (terminal.outIsTerminal()) {
-            printError(terminal.errStyle()
-                    .faint("PENDING: ready or unacked. RETURNED: requeued. SURPLUS: over the limit. DONE: acked."));
+            MessageCounts.of(client, name).ifPresent(this::print);
+            printError(
+                    terminal.errStyle()
+                            .faint(
+                                    "PENDING: ready, delayed or unacked. RETURNED: requeued. SURPLUS: over the limit. DONE: acked."));
         }
         return ExitCode.OK;
     }
