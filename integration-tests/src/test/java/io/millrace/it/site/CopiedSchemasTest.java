@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.fixture.NumberedSchemas;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.client.NewTopic;
@@ -83,6 +84,9 @@ final class CopiedSchemasTest {
 
             site.replace();
             BackupSteps.restore(BackupSteps.awaitBackups(site.client()), Restore.cluster());
+            // Unlike the client, this call does not retry while the records are loaded from the object store.
+            assertThat(site.broker().broker.schemas().read(Caller.BROKER).subjects(false))
+                    .containsExactly("orders-value");
             assertThat(versions(site)).isEqualTo(expected);
             assertThat(register(site.client(), "invoices", 1)).isOne();
             int next = register(site.client(), "orders", 5);

@@ -50,6 +50,10 @@ final class LocalSite extends Site {
         client = Millrace.connect(config.build());
     }
 
+    TestBroker broker() {
+        return Objects.requireNonNull(broker);
+    }
+
     /** Starts a new, empty cluster at the same address. */
     void replace() throws IOException {
         close();

@@ -15,6 +15,7 @@ import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.ReadSchemasRequest;
 import io.millrace.internal.v1.ReadSchemasResponse;
@@ -24,6 +25,7 @@ import io.millrace.record.DecodeLimits;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.ReadBatches;
+import io.millrace.replication.extent.BlockPendingException;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.schemas.state.RegistryRecord;
 import io.millrace.schemas.state.RegistryState;
@@ -142,7 +144,21 @@ record RegistryReader(MetadataShard metadata, Partitions partitions, Router rout
         Partitions.Place place = partitions.place(new PartitionId(IdBytes.requested(request.getTopicId()), 0));
         return partitions
                 .readable(scope, new Route(place.shard().id(), partitions.image()), request.getConfirm())
-                .thenApply(shard -> page(place, request.getOffset()));
+                .thenCompose(shard -> loadPage(place, request.getOffset(), scope));
+    }
+
+    /** Waits for records that are only in the object store, as they are after a restore. */
+    private static CompletableFuture<ReadSchemasResponse> loadPage(
+            Partitions.Place place, long offset, CallScope scope) {
+        try {
+            return CompletableFuture.completedFuture(page(place, offset));
+        } catch (FaultException e) {
+            BlockPendingException pending = BlockPendingException.of(e);
+            if (pending == null || pending.isOutage() || scope.remainingNanos() <= 0) {
+                throw e;
+            }
+            return scope.resume(pending.retry()).thenCompose(loaded -> loadPage(place, offset, scope));
+        }
     }
 
     private static ReadSchemasResponse page(Partitions.Place place, long offset) {
