@@ -22,7 +22,7 @@ s/,file\.delete\.delay\.ms=60000//
 
 # Defaults of Millrace, and settings that only Millrace has: docs/start/from-kafka.md.
 /^ (max\.compaction\.lag\.ms|max\.message\.bytes|message\.timestamp\.after\.max\.ms|retention\.ms)=.*synonyms=\{(DEFAULT_CONFIG[^ ]*)?\}$/d
-/^ (backup|message\.id\.window\.millis|retain\.unconsumed\.(bytes|millis))=/d
+/^ (backup|message\.id\.window\.millis|offload|retain\.unconsumed\.(bytes|millis)|schema\.validation|schemas\.owner)=/d
 
 # All topics have the replication of the cluster, which the message says.
 s/(Unable to replicate the partition 3|Invalid replication factor 3).*/REPLICATION/
