@@ -48,6 +48,10 @@ jobs:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [models, faults, processes, deployment]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -59,4 +63,4 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: sudo --preserve-env=JAVA_HOME env "PATH=$PATH" .ci/nightly
+      - run: sudo --preserve-env=JAVA_HOME env "PATH=$PATH" .ci/nightly ${{ matrix.part }}

@@ -1,5 +1,6 @@
 package io.millrace.it.deploy;
 
+import io.millrace.testing.Deployment;
 import static io.millrace.it.deploy.Shell.quote;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Brokers and first programs that have nothing but the archive. */
 @Nightly
+@Deployment
 @Timeout(1800)
 final class ArchiveIT {
     /** The programs share a local Maven repository, which is empty at first. */

@@ -1,5 +1,6 @@
 package io.millrace.it.deploy;
 
+import io.millrace.testing.Deployment;
 import static io.millrace.it.deploy.Shell.quote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The image and the Compose file on a Docker engine. All that a test creates there is named after {@code $NAME}. */
 @Nightly
+@Deployment
 @Timeout(1800)
 final class DockerIT {
     private static final ManualPage PAGE = ManualPage.of("operate/containers.md");

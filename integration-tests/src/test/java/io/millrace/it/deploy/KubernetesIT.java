@@ -1,5 +1,6 @@
 package io.millrace.it.deploy;
 
+import io.millrace.testing.Deployment;
 import static io.millrace.it.deploy.Shell.quote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the procedures of {@code docs/operate/kubernetes.md} on real Kubernetes. The scenarios are independent. */
 @Nightly
+@Deployment
 @Exclusive
 final class KubernetesIT {
     private static final String INSTALL = "Install the chart";

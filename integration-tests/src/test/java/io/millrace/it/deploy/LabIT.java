@@ -1,5 +1,6 @@
 package io.millrace.it.deploy;
 
+import io.millrace.testing.Deployment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the lab leaves this machine alone, and that its shell reports failures. */
 @Nightly
+@Deployment
 final class LabIT {
     @TempDir
     Path directory;

@@ -1,5 +1,6 @@
 package io.millrace.it.deploy;
 
+import io.millrace.testing.Deployment;
 import static io.millrace.it.deploy.Shell.quote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The Debian package on a booted Debian 12. */
 @Nightly
+@Deployment
 @Timeout(1800)
 final class SystemdIT {
     private static final ManualPage PAGE = ManualPage.of("operate/deploy.md");
