@@ -31,6 +31,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** The entry point of the command line tool. */
 public final class Main {
     private static final List<String> SELECTIONS = List.of("--range", "--partition", "--partitions");
+    private static final List<String> REMOVING_COMMANDS = List.of("dead", "purge", "redrive", "trim");
 
     private Main() {}
 
@@ -61,7 +62,7 @@ public final class Main {
     }
 
     private static int execute(Terminal terminal, List<String> typed) {
-        CommandLine line = commandLine(terminal);
+        CommandLine line = commandLine(terminal, typed);
         List<String> arguments;
         try {
             arguments = OptionAliases.translate(line.getCommandSpec(), ArgumentFiles.expand(typed));
@@ -89,9 +90,16 @@ public final class Main {
                 home == null ? null : Path.of(home));
     }
 
+    /** Returns the parser with all commands. */
     static CommandLine commandLine(Terminal terminal) {
+        return commandLine(terminal, List.of());
+    }
+
+    private static CommandLine commandLine(Terminal terminal, List<String> arguments) {
         RootCommand root = new RootCommand();
         CommandLine line = new CommandLine(root, TerminalCommand.factory(terminal));
+        // The settings below apply only to subcommands that were added before.
+        RootCommand.subcommandsFor(arguments).forEach(line::addSubcommand);
         boolean colour = terminal.outStyle() == Style.COLOUR;
         line.setColorScheme(CommandLine.Help.defaultColorScheme(colour ? Ansi.ON : Ansi.OFF));
         line.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
@@ -111,14 +119,14 @@ public final class Main {
     }
 
     /**
-     * With unset variables, {@code --range $A,$B} is the same as no option, and selects everything. The commands that
-     * accepted it in an earlier release only warn.
+     * With unset variables, {@code --range $A,$B} is the same as no option, and selects everything. Commands that
+     * remove records refuse it. The others only warn, because scripts may rely on it.
      */
     private static void checkSelections(CommandLine command) {
         for (OptionSpec option : command.getParseResult().matchedOptions()) {
             if (SELECTIONS.contains(option.longestName())
                     && option.stringValues().isEmpty()) {
-                if (List.of("purge", "redrive").contains(command.getCommandName())) {
+                if (REMOVING_COMMANDS.contains(command.getCommandName())) {
                     throw new ParameterException(command, option.longestName() + " requires at least one value");
                 }
                 command.getErr().println("millrace: " + option.longestName() + " has no value, and is ignored");

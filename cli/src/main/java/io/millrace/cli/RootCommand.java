@@ -39,7 +39,9 @@ import io.millrace.cli.record.WorkCommand;
 import io.millrace.cli.schema.SchemaCommand;
 import io.millrace.cli.topic.TopicCommand;
 import io.millrace.cli.transaction.TransactionCommand;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -53,7 +55,18 @@ import picocli.CommandLine.Spec;
         name = "millrace",
         versionProvider = Version.class,
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {
+        description = "A distributed commit log: ordered, durable, replayable streams of records.",
+        footer = {
+            "",
+            "Getting started:",
+            "  millrace demo                          # write and verify 200,000 events",
+            "  millrace broker --data ./data          # start a local broker",
+            "  millrace topic create flights --partitions 8",
+            "  millrace produce flights events.ndjson --key /origin --timestamp /date",
+            "  millrace consume flights --max 10"
+        })
+final class RootCommand implements Callable<Integer>, HelpSections {
+    private static final List<Class<?>> SUBCOMMANDS = List.of(
             DemoCommand.class,
             ElsewhereCommand.Broker.class,
             TopicCommand.class,
@@ -94,19 +107,8 @@ import picocli.CommandLine.Spec;
             NodeLabelCommand.class,
             VersionCommand.class,
             CompletionCommand.class,
-            HelpCommand.class
-        },
-        description = "A distributed commit log: ordered, durable, replayable streams of records.",
-        footer = {
-            "",
-            "Getting started:",
-            "  millrace demo                          # write and verify 200,000 events",
-            "  millrace broker --data ./data          # start a local broker",
-            "  millrace topic create flights --partitions 8",
-            "  millrace produce flights events.ndjson --key /origin --timestamp /date",
-            "  millrace consume flights --max 10"
-        })
-final class RootCommand implements Callable<Integer>, HelpSections {
+            HelpCommand.class);
+
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
@@ -130,6 +132,22 @@ final class RootCommand implements Callable<Integer>, HelpSections {
 
     @Spec
     private CommandSpec spec = CommandSpec.create();
+
+    /**
+     * Returns the subcommands that are needed to run these arguments. This is usually only the named one, because
+     * reading the options of all commands takes longer than a short command itself.
+     */
+    static List<Class<?>> subcommandsFor(List<String> arguments) {
+        for (Class<?> type : SUBCOMMANDS) {
+            boolean describesOthers = type == HelpCommand.class || type == CompletionCommand.class;
+            String name =
+                    Objects.requireNonNull(type.getAnnotation(Command.class)).name();
+            if (!describesOthers && !arguments.isEmpty() && name.equals(arguments.get(0))) {
+                return List.of(type);
+            }
+        }
+        return SUBCOMMANDS;
+    }
 
     @Override
     public Map<String, String> headings() {

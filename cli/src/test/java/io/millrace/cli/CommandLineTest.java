@@ -96,6 +96,14 @@ class CommandLineTest {
     }
 
     @Test
+    void loadsOnlyTheNamedCommand() {
+        assertThat(RootCommand.subcommandsFor(List.of("version", "topic"))).containsExactly(VersionCommand.class);
+        for (String first : List.of("help", "completion", "--debug", "@file", "prodce")) {
+            assertThat(RootCommand.subcommandsFor(List.of(first, "version"))).hasSizeGreaterThan(30);
+        }
+    }
+
+    @Test
     void saysVersion() {
         assertThat(run("version")).isZero();
         assertThat(fake.out()).matches("(?s)millrace \\d+\\.\\d+\\.\\d+.*\nJava \\d+.*\n");

@@ -1,10 +1,10 @@
 package io.millrace.it.deploy;
 
-import io.millrace.testing.Deployment;
 import static io.millrace.it.deploy.Shell.quote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.objects.fixture.S3Server;
+import io.millrace.testing.Deployment;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.Nightly;
 import java.io.IOException;

@@ -1,10 +1,10 @@
 package io.millrace.it.deploy;
 
-import io.millrace.testing.Deployment;
 import static io.millrace.it.deploy.Shell.quote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
+import io.millrace.testing.Deployment;
 import io.millrace.testing.Exclusive;
 import io.millrace.testing.Nightly;
 import io.millrace.testing.Release;

@@ -1,9 +1,9 @@
 package io.millrace.it.deploy;
 
-import io.millrace.testing.Deployment;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.testing.Deployment;
 import io.millrace.testing.Nightly;
 import java.nio.file.Path;
 import java.time.Duration;

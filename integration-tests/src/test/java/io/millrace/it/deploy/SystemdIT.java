@@ -1,11 +1,11 @@
 package io.millrace.it.deploy;
 
-import io.millrace.testing.Deployment;
 import static io.millrace.it.deploy.Shell.quote;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.millrace.it.ManualPage;
+import io.millrace.testing.Deployment;
 import io.millrace.testing.Nightly;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
