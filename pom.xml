@@ -595,6 +595,8 @@
               <configuration>
                 <groups>(${it.tags}) &amp; !exclusive</groups>
                 <forkCount>${it.forks}</forkCount>
+                <!-- This starts UpgradeIT first. It is by far the longest class, and would otherwise end alone. -->
+                <runOrder>reversealphabetical</runOrder>
               </configuration>
             </execution>
           </executions>

@@ -21,6 +21,26 @@ stage() { # NAME COMMAND...
     return "$status"
 }
 
+# Starts a program that gets only the CPU time that the stages leave. It is stopped if the script exits.
+start_background() { # PROGRAM...
+    # The coprocess lasts until finish_background, so that its CPU time counts for that stage.
+    coproc BACKGROUND {
+        nice -n 19 "$@" </dev/null >target/background.log 2>&1 &
+        read -r || kill $! 2>/dev/null
+        wait $!
+    }
+    background_pid=$!
+}
+
+# Waits for that program, prints its output, and returns its exit status.
+finish_background() {
+    local status=0
+    echo >&"${BACKGROUND[1]}"
+    wait "$background_pid" || status=$?
+    cat target/background.log
+    return "$status"
+}
+
 # Runs a Maven command with report folders of its own. Unlike Maven, it fails if no test was selected.
 tests() { # REPORTS COMMAND...
     "${@:2}" -Dtest.reports="$1-reports" -Dtest.quiet=false || return

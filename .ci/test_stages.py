@@ -50,6 +50,13 @@ class StagesTest(unittest.TestCase):
                 self.assertEqual(result.returncode, 1)
                 self.assertIn("Second: FAILED", result.stdout)
 
+    def test_a_background_program_fails_its_stage(self) -> None:
+        for status in [0, 1]:
+            with self.subTest(status):
+                result = run(f"set -e; start_background sh -c 'echo checked; exit {status}'; stage Last finish_background")
+                self.assertEqual(result.returncode, status)
+                self.assertIn("== Last\nchecked\n", result.stdout)
+
     def test_fails_if_the_script_failed_between_stages(self) -> None:
         self.assertEqual(run("set -e; false").returncode, 1)
 
