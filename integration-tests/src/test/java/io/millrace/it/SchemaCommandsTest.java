@@ -93,6 +93,15 @@ final class SchemaCommandsTest {
     }
 
     @Test
+    void refusalsSayWhatToDo() {
+        run(0, "topic alter orders --set schema.validation=id");
+        assertThat(run(5, "produce orders", TEA)).contains("for the schema registry; stopped sending");
+
+        run(0, "namespace create empty");
+        assertThat(run(6, "schema adopt --namespace empty")).contains("mirror it");
+    }
+
+    @Test
     @FullStage
     void adoptsATopicOfAnotherRegistry() {
         run(0, "topic alter _schemas --set schemas.owner=none");

@@ -64,6 +64,11 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
         return new ErrorReport(exitCode(failure), message, hint);
     }
 
+    /** Returns the message without its final period, so that a sentence can continue after it. */
+    public String clause() {
+        return message.replaceFirst("\\.$", "");
+    }
+
     /** Returns whether a server accepted the connection, and then sent no gRPC response. */
     public static boolean isNotGrpc(MillraceException failure) {
         return isOfConnection(failure) && NOT_GRPC.stream().anyMatch(text(failure)::contains);

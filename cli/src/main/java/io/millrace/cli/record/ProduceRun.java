@@ -300,7 +300,7 @@ final class ProduceRun {
         }
         if (unreadable != null) {
             ErrorReport report = ErrorReport.of(unreadable, null);
-            throw new CliException(report.exitCode(), report.message() + "; " + before(), unreadable);
+            throw new CliException(report.exitCode(), report.clause() + "; " + before(), unreadable);
         }
         if (stopReason != null) {
             say(stopReason);
@@ -322,7 +322,7 @@ final class ProduceRun {
                             + refused.place();
             throw new CliException(
                     report.exitCode(),
-                    unknown.place() + " may have been stored: " + report.message() + "; stopped sending; in total, "
+                    unknown.place() + " may have been stored: " + report.clause() + "; stopped sending; in total, "
                             + Figures.count(uncertain.count.get(), "record") + " may have been stored" + others
                             + ".\n  Resending these records can create duplicates. Check first with 'millrace consume "
                             + topic + "'.",
@@ -332,7 +332,7 @@ final class ProduceRun {
             ErrorReport report = ErrorReport.of(refused.error(), null);
             throw new CliException(
                     report.exitCode(),
-                    refused.place() + " was not stored: " + report.message() + "; stopped sending; in total, "
+                    refused.place() + " was not stored: " + report.clause() + "; stopped sending; in total, "
                             + Figures.count(notStored.count.get(), "record") + " not stored",
                     refused.error());
         }

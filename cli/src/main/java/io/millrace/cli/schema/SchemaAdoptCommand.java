@@ -1,11 +1,14 @@
 package io.millrace.cli.schema;
 
+import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Legible;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
 import io.millrace.client.Schemas;
+import io.millrace.error.ErrorCode;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -21,7 +24,7 @@ final class SchemaAdoptCommand extends ListingCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) {
-        Schemas.Adoption result = client.schemas().adopt(dryRun);
+        Schemas.Adoption result = adopt(client);
         if (isForScripts()) {
             printValue(result);
             return ExitCode.OK;
@@ -35,5 +38,19 @@ final class SchemaAdoptCommand extends ListingCommand {
             result.problems().forEach(problem -> print("  " + Legible.text(problem)));
         }
         return ExitCode.OK;
+    }
+
+    private Schemas.Adoption adopt(MillraceClient client) {
+        try {
+            return client.schemas().adopt(dryRun);
+        } catch (MillraceException e) {
+            if (e.code() != ErrorCode.UNKNOWN_TOPIC) {
+                throw e;
+            }
+            throw new CliException(
+                    ExitCode.NOT_FOUND,
+                    "there is no topic _schemas to adopt; mirror it from the other registry's cluster first",
+                    e);
+        }
     }
 }
