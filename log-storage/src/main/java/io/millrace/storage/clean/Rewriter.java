@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
@@ -73,6 +74,7 @@ public final class Rewriter {
     private final Relocation relocation;
     private final DeadBytes dead;
     private final Regrouping regrouping;
+    private final BooleanSupplier mayRegroup;
     private final ExtentSearch dyingSearch = new ExtentSearch();
     private final ExtentSearch groupSearch = new ExtentSearch();
     private final Set<Integer> preloaded = new HashSet<>();
@@ -88,6 +90,7 @@ public final class Rewriter {
      * @param checks returns the check for extents that were found in a view
      * @param dead reports which files must be removed in any case
      * @param partitions returns the number of partitions in the shard
+     * @param mayRegroup returns false while only mostly dead files and erased records may cause a rewrite
      */
     public Rewriter(
             ShardLog log,
@@ -95,11 +98,13 @@ public final class Rewriter {
             Function<Rows, ExtentCheck> checks,
             RowChanges changes,
             DeadBytes dead,
-            IntSupplier partitions) {
+            IntSupplier partitions,
+            BooleanSupplier mayRegroup) {
         this.log = log;
         this.index = index;
         this.checks = checks;
         this.regrouping = new Regrouping(partitions);
+        this.mayRegroup = mayRegroup;
         this.relocation = new Relocation(log, changes);
         this.dead = dead;
     }
@@ -147,7 +152,7 @@ public final class Rewriter {
                 preload(scattered, dying, chosen);
                 return move(pass, dying, extents, chosen);
             }
-            Set<Integer> group = regrouping.next(candidates, room);
+            Set<Integer> group = mayRegroup.getAsBoolean() ? regrouping.next(candidates, room) : Set.of();
             preload(scattered, group, pace.forRegrouping());
             return !group.isEmpty() && regroup(pass, group, pace.forRegrouping());
         }

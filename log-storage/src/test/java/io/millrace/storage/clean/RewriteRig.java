@@ -79,7 +79,7 @@ final class RewriteRig {
                 bytes -> {});
         cleaner = new DeadFileCleaner(log, index);
         dead = new DeadBytes(log, index);
-        rewriter = new Rewriter(log, index, rows -> this::isSound, this::amend, dead, model::size);
+        rewriter = new Rewriter(log, index, rows -> this::isSound, this::amend, dead, model::size, () -> true);
     }
 
     void orderErasure() {

@@ -3,8 +3,10 @@ package io.millrace.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.record.LogRecord;
+import io.millrace.replication.checkpoint.CheckpointedReplica;
 import io.millrace.replication.read.PlannedRead;
 import io.millrace.replication.read.ReadPlan;
+import io.millrace.replication.shard.ShardFiles;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.clean.Pace;
@@ -15,6 +17,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -144,6 +147,37 @@ class RegroupTest {
 
             ShardRig.get(rig.shard.execute(new ShardCommand.TrimPartition(other, 1), Long.MAX_VALUE / 2));
             assertThat(plannedExtents(rig, read, 0, MIB)).isEqualTo(600);
+        }
+    }
+
+    @Test
+    void regroupingPausesDuringAllPassesOfACopy(@TempDir Path directory) {
+        PartitionId[] all = IntStream.range(0, 50)
+                .mapToObj(i -> new PartitionId(ShardRig.TOPIC, i))
+                .toArray(PartitionId[]::new);
+        try (ShardRig rig = new ShardRig(directory, 2 * MIB, DiskFiles.buffered()).withPartitions(all)) {
+            for (int round = 0; round < 30; round++) {
+                Stream.of(all)
+                        .map(id -> rig.append(id, TestBatches.ofBytes(8_000)))
+                        .toList()
+                        .forEach(ShardRig::get);
+            }
+            ShardFiles files = rig.shard.files();
+            files.checkpoint();
+            CheckpointedReplica source = files.checkpointed("source", DiskFiles.buffered());
+
+            source.retain(0);
+            rig.time.advance(Duration.ofMinutes(1));
+            assertThat(files.rewrite(0, Pace.UNBOUNDED)).as("during a pass").isFalse();
+            source.retain(CheckpointedReplica.RETAIN_NONE);
+            assertThat(files.rewrite(0, Pace.UNBOUNDED))
+                    .as("between two passes")
+                    .isFalse();
+
+            rig.time.advance(Duration.ofSeconds(10));
+            source.retain(CheckpointedReplica.RETAIN_NONE); // The expiry of checkpoints repeats this every second.
+            assertThat(files.rewrite(0, Pace.UNBOUNDED)).isTrue();
+            assertThat(rig.shard.stats().regroupedBytes()).isPositive();
         }
     }
 

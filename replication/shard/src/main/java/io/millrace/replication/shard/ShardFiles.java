@@ -35,6 +35,9 @@ public final class ShardFiles {
      */
     private static final long DELETED_BYTES_AT_ONCE = 1L << 30;
 
+    /** How long regrouping stays paused after the last checkpoint was released. A copy opens a new one for each pass. */
+    private static final long BETWEEN_PASSES_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final int id;
     private final ShardLog shardLog;
     private final PartitionIndex index;
@@ -64,6 +67,7 @@ public final class ShardFiles {
 
     private volatile @Nullable ReplicatedLog<?> replicatedLog;
     private volatile boolean isCopied;
+    private volatile long regroupsFromNanos;
 
     /** @param available throws if the shard is not available */
     ShardFiles(
@@ -87,9 +91,11 @@ public final class ShardFiles {
                 SoundExtents::new,
                 machine::amend,
                 dead,
-                () -> machine.table().size());
+                () -> machine.table().size(),
+                this::mayRegroup);
         this.available = available;
         this.nanoTime = nanoTime;
+        this.regroupsFromNanos = nanoTime.getAsLong();
         this.deletedFilesAtOnce = (int) Math.max(4, DELETED_BYTES_AT_ONCE / shardLog.segmentBytes());
     }
 
@@ -179,6 +185,11 @@ public final class ShardFiles {
         return isCopied;
     }
 
+    /** A replica that copies the shard would have to transfer regrouped records again, and might never catch up. */
+    private boolean mayRegroup() {
+        return !isCopied && nanoTime.getAsLong() - regroupsFromNanos >= 0;
+    }
+
     /** Returns whether erased records are still on this replica's disk. Checkpoints and rewrites remove them. */
     public boolean isErasing() {
         return dead.isPending();
@@ -212,6 +223,9 @@ public final class ShardFiles {
 
             @Override
             public void retain(long raftIndex) {
+                if (isCopied) {
+                    regroupsFromNanos = nanoTime.getAsLong() + BETWEEN_PASSES_NANOS;
+                }
                 isCopied = raftIndex != RETAIN_NONE;
                 ReplicatedLog<?> driven = replicatedLog;
                 if (driven != null) {
