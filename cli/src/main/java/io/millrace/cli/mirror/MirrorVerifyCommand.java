@@ -3,6 +3,7 @@ package io.millrace.cli.mirror;
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
+import io.millrace.cli.output.Legible;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MirrorTopic;
 import io.millrace.client.Mirrors;
@@ -56,10 +57,18 @@ final class MirrorVerifyCommand extends ListingCommand {
         return ExitCode.OK;
     }
 
+    /** Returns the topics that the link has created, and warns of the others. */
     private List<String> created(Mirrors mirrors) {
-        return mirrors.describe(link).topics().stream()
-                .filter(topic -> topic.state() != MirrorTopic.State.PENDING)
-                .map(MirrorTopic::name)
-                .toList();
+        List<String> created = new ArrayList<>();
+        for (MirrorTopic topic : mirrors.describe(link).topics()) {
+            if (topic.state() == MirrorTopic.State.PENDING) {
+                printError("topic " + Legible.text(topic.name())
+                        + " is not compared, because the link has not created it; see 'millrace mirror describe " + link
+                        + "'");
+            } else {
+                created.add(topic.name());
+            }
+        }
+        return created;
     }
 }

@@ -147,6 +147,7 @@ class MirrorCommandsTest {
         run(west, 0, "mirror alter old --topics payments,taken");
         await(() -> assertThat(run(west, 0, "mirror failover old --all --yes"))
                 .contains("topic taken of the source is not mirrored", "already exists"));
+        assertThat(west.run("mirror", "verify", "old").err()).contains("topic taken is not compared");
     }
 
     private static Set<String> monitoredMetrics() throws IOException {

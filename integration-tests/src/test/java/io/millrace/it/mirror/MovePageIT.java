@@ -4,6 +4,7 @@ import static io.millrace.it.mirror.KafkaClients.get;
 import static io.millrace.it.mirror.Migration.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.client.MirrorTopic;
 import io.millrace.it.load.Meanwhile;
 import io.millrace.it.load.Program;
 import io.millrace.testing.ApacheKafka;
@@ -73,6 +74,9 @@ final class MovePageIT {
                                 migration,
                                 blocks("1. Connect the brokers to Kafka").get(0)));
                 run(migration, "2. Copy the topics", 0);
+                for (String topic : List.of("input", "output", "counter-counts-changelog")) {
+                    migration.awaitState("old", topic, MirrorTopic.State.MIRRORING);
+                }
                 run(migration, "2. Copy the topics", 1);
 
                 awaitEqualOffsets(migration);
