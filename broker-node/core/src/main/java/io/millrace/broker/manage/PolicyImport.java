@@ -197,7 +197,9 @@ final class PolicyImport {
                 return removed;
             }
         }
-        throw Faults.unavailable(namespace.resource(), "The messages of a matching queue cannot be counted now.");
+        throw Faults.unavailable(
+                namespace.resource(),
+                "Cannot determine whether the policies would remove messages, because the leader of a matching queue did not respond.");
     }
 
     private void report(Item<?> item, Severity severity, String reason) {

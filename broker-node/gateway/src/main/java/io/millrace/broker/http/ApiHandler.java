@@ -101,7 +101,7 @@ public record ApiHandler(HttpApi api, ClientLogins logins, AllowedHosts hosts, A
             throw Faults.failed(
                     ErrorCode.OVERLOADED,
                     "",
-                    "The request timed out behind earlier requests, and was not processed. Try again.");
+                    "The broker is overloaded: the request timed out in its queue, and was not processed. Retry later.");
         }
         if (!logins.isValid(caller)) { // the client decides how long its body takes
             throw Faults.failed(ErrorCode.UNAUTHENTICATED, "", "The credentials are no longer valid.");

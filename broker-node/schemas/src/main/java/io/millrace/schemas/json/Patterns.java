@@ -51,8 +51,8 @@ final class Patterns {
             budget.spend(10L * (pattern.programSize() + re2.length()));
             return pattern;
         } catch (PatternSyntaxException e) {
-            throw new ProblemException(
-                    failure + "is not in RE2 syntax, which has no lookaround, backreferences or counts above 1000");
+            throw new ProblemException(failure
+                    + "is not in RE2 syntax, which has no lookaround, backreferences or repetition counts above 1000");
         }
     }
 }

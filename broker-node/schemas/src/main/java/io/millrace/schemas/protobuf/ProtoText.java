@@ -89,9 +89,8 @@ final class ProtoText {
     static String withUnicode(String text) {
         return ESCAPES.matcher(text).replaceAll(escapes -> {
             String octal = escapes.group(1);
-            return octal != null && bytes(octal.translateEscapes()).isValidUtf8()
-                    ? bytes(octal.translateEscapes()).toStringUtf8()
-                    : "$0";
+            ByteString bytes = octal == null ? null : bytes(octal.translateEscapes());
+            return bytes != null && bytes.isValidUtf8() ? bytes.toStringUtf8() : "$0";
         });
     }
 
