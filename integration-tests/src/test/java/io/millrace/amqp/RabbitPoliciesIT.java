@@ -115,8 +115,9 @@ final class RabbitPoliciesIT {
         List<String> queues = new ArrayList<>();
         for (String queue : PolicyProbe.QUEUES.keySet()) {
             // RabbitMQ's quorum queues accept some messages beyond their limit before they reject any.
+            // They lack reject-publish-dlx, which has its own test.
             if (!queue.contains("quorum")
-                    || !"reject-publish".equals(rabbit.definition(queue).get("overflow"))) {
+                    || !String.valueOf(rabbit.definition(queue).get("overflow")).startsWith("reject-publish")) {
                 queues.add(queue);
             }
         }
@@ -169,6 +170,20 @@ final class RabbitPoliciesIT {
             awaitSame(PolicyProbe::lengths);
         }
         consume();
+    }
+
+    @Test
+    void onlyMillraceAppliesRejectPublishDlxToQuorumQueues() throws Exception {
+        set(
+                "full",
+                "quorum$",
+                "queues",
+                0,
+                "'max-length':3,'overflow':'reject-publish-dlx','dead-letter-exchange':'sink.a'");
+
+        assertThat(rabbit.publish(List.of("q.quorum"))).isEmpty();
+        assertThat(millrace.publish(List.of("q.quorum"))).containsExactly("q.quorum 3", "q.quorum 4");
+        awaitSame(PolicyProbe::lengths);
     }
 
     @Test
