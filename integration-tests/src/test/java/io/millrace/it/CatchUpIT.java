@@ -1,6 +1,7 @@
 package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.Millrace;
@@ -16,11 +17,13 @@ import io.millrace.testing.DiskUse;
 import io.millrace.testing.Nightly;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -43,6 +46,9 @@ public class CatchUpIT {
 
     private static final Duration LONG = Duration.ofMinutes(10);
     private static final String READ = "millrace_copies_read_bytes_total";
+
+    private static final Pattern INSTALLED =
+            Pattern.compile("Installed a copy of shard (\\d+) from broker \\d+: (\\d+) bytes");
 
     @Test
     void aBrokerThatWasAwayForLongComesBackThoughItIsKilledOnTheWay(@TempDir Path directory) {
@@ -110,11 +116,22 @@ public class CatchUpIT {
                 List<String> violations = HistoryChecker.violations(load.history());
                 System.out.println("catch-up: " + load.history().summary() + "; " + violations.size() + " violations");
                 assertThat(violations).isEmpty();
-                assertThat(read)
-                        .as("what was here is not read again, but for what came since")
-                        .isLessThan(stored * 1.3);
+                // The shards grow meanwhile. Without resumption, each kill would waste at least one part.
+                assertThat(read - installedBytes(cluster))
+                        .as("bytes that were transferred in vain")
+                        .isLessThan((KILLS - 1) * stored / PARTS);
             }
         }
+    }
+
+    /** Returns the total size of the last copy of each shard. */
+    private static long installedBytes(ForkedCluster cluster) {
+        Map<String, Long> sizes = new HashMap<>();
+        INSTALLED
+                .matcher(contentOf(cluster.log(AWAY).toFile()))
+                .results()
+                .forEach(copy -> sizes.put(copy.group(1), Long.valueOf(copy.group(2))));
+        return sizes.values().stream().mapToLong(Long::longValue).sum();
     }
 
     /** No log reaches back to what was applied then. */

@@ -25,6 +25,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.function.ToLongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -65,7 +66,7 @@ class DelayedMessagesIT {
         String queue = millrace.name("reminders");
         client.queues().create(queue, topic, true, QueueSettings.DEFAULT.withLease(Duration.ofHours(12)));
         SplittableRandom random = new SplittableRandom(SEED);
-        Arrays.setAll(delaySeconds, any -> random.nextInt(3_600, (int) SPAN.toSeconds()));
+        Arrays.setAll(delaySeconds, any -> randomDelaySeconds(random));
         int[] inOrder = delaySeconds.clone();
         Arrays.sort(inOrder);
         try (QueueWorker worker =
@@ -73,7 +74,8 @@ class DelayedMessagesIT {
             long heapBefore = liveHeapBytes();
             long begin = System.nanoTime();
             publish(client, topic);
-            await().atMost(PATIENCE).until(() -> returned(client, queue) == MESSAGES);
+            await().atMost(PATIENCE)
+                    .until(() -> count(client, queue, QueueDescription.Partition::returned) == MESSAGES);
             double published = (System.nanoTime() - begin) / 1e9;
             long growth = liveHeapBytes() - heapBefore;
             assertThat(done).hasValue(0);
@@ -85,7 +87,10 @@ class DelayedMessagesIT {
                         .takeWhile(delay -> delay <= seconds)
                         .count();
                 await().atMost(PATIENCE).until(() -> done.get() >= due);
-                await().atMost(PATIENCE).until(() -> returned(client, queue) + done.get() == MESSAGES);
+                // The next step would end the leases of messages whose acks are still on their way.
+                await().atMost(PATIENCE).until(() -> count(client, queue, QueueDescription.Partition::acked) == due);
+                await().atMost(PATIENCE)
+                        .until(() -> count(client, queue, QueueDescription.Partition::returned) == MESSAGES - due);
             }
             assertThat(done).hasValue(MESSAGES);
             assertThat(early).as("before they were due").hasValue(0);
@@ -95,6 +100,12 @@ class DelayedMessagesIT {
                     MESSAGES, SEED, growth / 1e6, published, (System.nanoTime() - begin) / 1e9);
             assertThat(growth).isLessThan(MAX_GROWTH);
         }
+    }
+
+    /** No message is due in the hour after a step, so that only the steps of the clock make messages due. */
+    private static int randomDelaySeconds(SplittableRandom random) {
+        int step = (int) STEP.toSeconds();
+        return step * random.nextInt((int) SPAN.dividedBy(STEP)) + random.nextInt(3_600, step);
     }
 
     private void publish(MillraceClient client, String topic) {
@@ -120,9 +131,9 @@ class DelayedMessagesIT {
         }
     }
 
-    private static long returned(MillraceClient client, String queue) {
+    private static long count(MillraceClient client, String queue, ToLongFunction<QueueDescription.Partition> counter) {
         return client.queues().describe(queue).partitions().stream()
-                .mapToLong(QueueDescription.Partition::returned)
+                .mapToLong(counter)
                 .sum();
     }
 

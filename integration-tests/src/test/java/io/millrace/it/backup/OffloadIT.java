@@ -14,6 +14,7 @@ import io.millrace.client.PartitionDescription;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.StartAt;
 import io.millrace.it.backup.BackupSteps.Content;
+import io.millrace.testing.Exclusive;
 import io.millrace.testing.Nightly;
 import io.millrace.testing.TestSize;
 import java.nio.file.Path;
@@ -30,8 +31,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** One long partition and 200 short ones leave the disk, which has small segments, and all protocols read them. */
+/**
+ * One long partition and 200 short ones leave the disk, which has small segments, and all protocols read them. The test
+ * runs alone, because blocks are loaded again if their reader lacks the CPU time to read them within seconds.
+ */
 @Nightly
+@Exclusive
 @Timeout(600)
 class OffloadIT {
     private static final int RECORDS = TestSize.of(10_000, 30_000);

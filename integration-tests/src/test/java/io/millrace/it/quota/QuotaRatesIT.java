@@ -19,6 +19,7 @@ import io.millrace.it.quota.Tenants.Tenant;
 import io.millrace.it.quota.ThrottledCluster.Case;
 import io.millrace.it.quota.Traffic.Flow;
 import io.millrace.testing.Checkout;
+import io.millrace.testing.Exclusive;
 import io.millrace.testing.Nightly;
 import io.millrace.testing.TestSize;
 import java.io.IOException;
@@ -40,10 +41,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Throttled clients lose nothing, and get about their quota. The tolerance allows for short periods on a busy machine;
- * {@code benchmarks/measure.sh Quota} measures the exact rates.
+ * Throttled clients lose nothing, and get about their quota. They cannot reach it while another test saturates the
+ * CPUs. The tolerance allows for the short periods; {@code benchmarks/measure.sh Quota} measures the exact rates.
  */
 @Nightly
+@Exclusive
 @Timeout(600)
 final class QuotaRatesIT {
     private static final Duration PERIOD = Duration.ofSeconds(TestSize.of(6, 10));
