@@ -89,6 +89,10 @@ final class Regrouping {
         return oldest.size() >= MIN_FILES ? oldest : List.of();
     }
 
+    boolean isInProgress() {
+        return !files.isEmpty();
+    }
+
     /** Returns whether these files are the current group. */
     boolean empties(Set<Integer> others) {
         return files.equals(others);

@@ -90,7 +90,7 @@ public final class Rewriter {
      * @param checks returns the check for extents that were found in a view
      * @param dead reports which files must be removed in any case
      * @param partitions returns the number of partitions in the shard
-     * @param mayRegroup returns false while only mostly dead files and erased records may cause a rewrite
+     * @param mayRegroup returns false while no new group may start. A group in progress is completed, to free its files.
      */
     public Rewriter(
             ShardLog log,
@@ -135,8 +135,13 @@ public final class Rewriter {
             List<Candidate> scattered =
                     candidates.stream().filter(Regrouping::isScattered).toList();
             scatteredFiles = scattered.size();
-            Set<Integer> dying =
-                    RewritePolicy.choose(regrouping.others(candidates), Math.min(log.segmentBytes(), room));
+            boolean isPaused = !mayRegroup.getAsBoolean();
+            List<Candidate> others = new ArrayList<>(regrouping.others(candidates));
+            if (isPaused) {
+                // Rewriting a file that the Raft log retains frees no space.
+                others.removeIf(file -> !file.mustGo() && retained.contains(file));
+            }
+            Set<Integer> dying = RewritePolicy.choose(others, Math.min(log.segmentBytes(), room));
             if (!dying.isEmpty()) {
                 List<ExtentRow> extents = dyingSearch.find(view, dying, null, MAX_EXTENTS, log.segmentBytes());
                 if (extents.isEmpty()) {
@@ -152,7 +157,7 @@ public final class Rewriter {
                 preload(scattered, dying, chosen);
                 return move(pass, dying, extents, chosen);
             }
-            Set<Integer> group = mayRegroup.getAsBoolean() ? regrouping.next(candidates, room) : Set.of();
+            Set<Integer> group = isPaused && !regrouping.isInProgress() ? Set.of() : regrouping.next(candidates, room);
             preload(scattered, group, pace.forRegrouping());
             return !group.isEmpty() && regroup(pass, group, pace.forRegrouping());
         }

@@ -53,6 +53,7 @@ final class RewriteRig {
     DeadFileCleaner cleaner;
     private DeadBytes dead;
     Rewriter rewriter;
+    boolean mayRegroup = true;
     private long floor;
 
     /** An entry appends extents to some partitions, one behind the other, or drops what a partition holds below an offset. */
@@ -79,7 +80,7 @@ final class RewriteRig {
                 bytes -> {});
         cleaner = new DeadFileCleaner(log, index);
         dead = new DeadBytes(log, index);
-        rewriter = new Rewriter(log, index, rows -> this::isSound, this::amend, dead, model::size, () -> true);
+        rewriter = new Rewriter(log, index, rows -> this::isSound, this::amend, dead, model::size, () -> mayRegroup);
     }
 
     void orderErasure() {

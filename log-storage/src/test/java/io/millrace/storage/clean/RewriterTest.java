@@ -170,6 +170,33 @@ class RewriterTest {
     }
 
     @Test
+    void aPauseCompletesTheCurrentGroupAndStartsNoOther() {
+        RewriteRig rig = scattered(150);
+        assertThat(rig.rewrite()).isTrue();
+
+        rig.mayRegroup = false;
+        while (rig.rewrite()) {
+            rig.flush();
+        }
+
+        assertThat(rig.clean()).isEqualTo(Regrouping.MAX_FILES);
+        rig.mayRegroup = true;
+        assertThat(rig.rewrite()).isTrue();
+        rig.check();
+    }
+
+    @Test
+    void duringAPauseMostlyDeadFilesAreRewrittenOnlyToFreeSpace() {
+        RewriteRig rig = interleaved();
+        rig.mayRegroup = false;
+
+        assertThat(rig.rewriter.rewrite(0, 0, Pace.UNBOUNDED))
+                .as("retained by the Raft log")
+                .isFalse();
+        assertThat(rig.rewrite()).as("released by the Raft log").isTrue();
+    }
+
+    @Test
     void whatTheRaftLogStillNeedsIsNotTouchedWithoutAmpleSpace() {
         RewriteRig rig = interleaved();
         rig.disk.limitSpace(Rewriter.AMPLE_BYTES);

@@ -151,7 +151,7 @@ class RegroupTest {
     }
 
     @Test
-    void regroupingPausesDuringAllPassesOfACopy(@TempDir Path directory) {
+    void regroupingPausesOnlyWhileACopyTransfersData(@TempDir Path directory) {
         PartitionId[] all = IntStream.range(0, 50)
                 .mapToObj(i -> new PartitionId(ShardRig.TOPIC, i))
                 .toArray(PartitionId[]::new);
@@ -167,15 +167,16 @@ class RegroupTest {
             CheckpointedReplica source = files.checkpointed("source", DiskFiles.buffered());
 
             source.retain(0);
-            rig.time.advance(Duration.ofMinutes(1));
+            source.onRead();
             assertThat(files.rewrite(0, Pace.UNBOUNDED)).as("during a pass").isFalse();
             source.retain(CheckpointedReplica.RETAIN_NONE);
+            rig.time.advance(Duration.ofSeconds(20));
             assertThat(files.rewrite(0, Pace.UNBOUNDED))
                     .as("between two passes")
                     .isFalse();
 
             rig.time.advance(Duration.ofSeconds(10));
-            source.retain(CheckpointedReplica.RETAIN_NONE); // The expiry of checkpoints repeats this every second.
+            source.retain(0); // A replica with a full disk opens checkpoints, but reads nothing.
             assertThat(files.rewrite(0, Pace.UNBOUNDED)).isTrue();
             assertThat(rig.shard.stats().regroupedBytes()).isPositive();
         }

@@ -178,6 +178,7 @@ public final class Checkpoints {
             used.read(file, offset, target);
             return true;
         });
+        replica.onRead();
     }
 
     private <T> T reading(UUID id, Supplier<T> read) {

@@ -45,6 +45,7 @@ class CheckpointsTest {
         final byte[] bytes = new byte[CheckpointFile.CHUNK_BYTES + 1_000];
         long mark = 10;
         boolean failing;
+        int reads;
 
         Replica() {
             new SplittableRandom(3).nextBytes(bytes);
@@ -68,6 +69,11 @@ class CheckpointsTest {
         @Override
         public void retain(long raftIndex) {
             retained.add(raftIndex);
+        }
+
+        @Override
+        public void onRead() {
+            reads++;
         }
 
         long lastRetained() {
@@ -107,6 +113,7 @@ class CheckpointsTest {
         int reads = disk.count(Operation.READ);
         checkpoints.checksums(lease.id(), FILE);
         assertThat(disk.count(Operation.READ)).as("computed once").isEqualTo(reads);
+        assertThat(replica.reads).isEqualTo(2);
     }
 
     @Test

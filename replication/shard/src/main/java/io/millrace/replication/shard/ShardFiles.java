@@ -35,8 +35,8 @@ public final class ShardFiles {
      */
     private static final long DELETED_BYTES_AT_ONCE = 1L << 30;
 
-    /** How long regrouping stays paused after the last checkpoint was released. A copy opens a new one for each pass. */
-    private static final long BETWEEN_PASSES_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** How long regrouping stays paused after a read of a checkpoint. It covers the gap between two passes of a copy. */
+    private static final long REGROUPING_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final int id;
     private final ShardLog shardLog;
@@ -187,7 +187,7 @@ public final class ShardFiles {
 
     /** A replica that copies the shard would have to transfer regrouped records again, and might never catch up. */
     private boolean mayRegroup() {
-        return !isCopied && nanoTime.getAsLong() - regroupsFromNanos >= 0;
+        return nanoTime.getAsLong() - regroupsFromNanos >= 0;
     }
 
     /** Returns whether erased records are still on this replica's disk. Checkpoints and rewrites remove them. */
@@ -222,10 +222,12 @@ public final class ShardFiles {
             }
 
             @Override
+            public void onRead() {
+                regroupsFromNanos = nanoTime.getAsLong() + REGROUPING_PAUSE_NANOS;
+            }
+
+            @Override
             public void retain(long raftIndex) {
-                if (isCopied) {
-                    regroupsFromNanos = nanoTime.getAsLong() + BETWEEN_PASSES_NANOS;
-                }
                 isCopied = raftIndex != RETAIN_NONE;
                 ReplicatedLog<?> driven = replicatedLog;
                 if (driven != null) {
