@@ -35,7 +35,7 @@ class ClusterFaultsIT {
         Duration duration = TestSize.duration(Duration.ofMinutes(2), Duration.ofMinutes(15));
         long rounds = duration.minusMillis(1).dividedBy(MAX_ROUND) + 1;
         Schedule schedule = new Schedule(seed);
-        try (Testbed testbed = new Testbed(directory, jvmEnvironment(seed))) {
+        try (Testbed testbed = new Testbed(directory, broker -> jvmEnvironment(seed, broker))) {
             Prerequisites.require(
                     testbed.cluster().network().hasFaults(), "Network namespaces need root and the ip command");
             testbed.journal().note("SEED " + seed + " in " + directory);
@@ -53,10 +53,15 @@ class ClusterFaultsIT {
         }
     }
 
-    /** The nightly uses the compiler of the package and the image, and for half of the seeds the collector of large machines. */
-    private static List<String> jvmEnvironment(long seed) {
+    /**
+     * The nightly uses the collector of large machines for half of the seeds, and the compiler of the package and the
+     * image. That compiler occupies a CPU for minutes after each restart, so the number of CPUs limits how many brokers
+     * use it.
+     */
+    private static List<String> jvmEnvironment(long seed, int broker) {
+        String profile = broker <= Runtime.getRuntime().availableProcessors() / 2 ? "service" : "trial";
         String options = seed % 2 == 0 ? "-XX:+UseG1GC" : "";
-        return TestSize.of(List.of(), List.of("MILLRACE_JVM_PROFILE=service", "MILLRACE_JAVA_OPTS=" + options));
+        return TestSize.of(List.of(), List.of("MILLRACE_JVM_PROFILE=" + profile, "MILLRACE_JAVA_OPTS=" + options));
     }
 
     private static void runRound(Testbed testbed, Schedule schedule, int number, Duration duration) throws Exception {

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
 /**
@@ -50,20 +51,21 @@ public final class Testbed implements AutoCloseable {
     private final MillraceClient client;
     private final LoggedErrors errors = new LoggedErrors();
 
-    /** Starts the brokers with these environment variables, each as NAME=value. */
-    public Testbed(Path directory, List<String> environment) throws IOException {
+    /** Starts each broker with the environment variables for its id, each as NAME=value. */
+    public Testbed(Path directory, IntFunction<List<String>> environment) throws IOException {
         this.directory = directory;
         journal = new Journal(directory.resolve("journal.log"));
         store = Files.createDirectory(directory.resolve("store"));
         storeMount = new FaultyMount(store);
-        List<String> wrapper = Stream.of(List.of("env"), environment, storeMount.environment())
-                .flatMap(List::stream)
-                .toList();
         ClusterBuilder builder = ForkedCluster.in(directory);
         for (int broker = 1; broker <= CAPACITY; broker++) {
             builder.runUnder(
                     broker,
-                    Stream.concat(wrapper.stream(), Stream.of("MILLRACE_CLUSTER_RACK=" + rack(broker)))
+                    Stream.of(
+                                    List.of("env", "MILLRACE_CLUSTER_RACK=" + rack(broker)),
+                                    environment.apply(broker),
+                                    storeMount.environment())
+                            .flatMap(List::stream)
                             .toList());
         }
         cluster = builder.capacity(CAPACITY)
