@@ -1,9 +1,11 @@
 package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.NewTopic;
 import io.millrace.error.ErrorCode;
+import io.millrace.it.cluster.ClusterBuilder;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.Vitals;
 import io.millrace.it.load.Flood;
@@ -34,9 +36,12 @@ class OverloadIT {
 
     @Test
     void tenTimesTheCapacityHurtsNobodyForLong(@TempDir Path directory) throws InterruptedException {
-        try (ForkedCluster cluster = ForkedCluster.in(directory)
-                .settings("cluster.retained-bytes=512MiB")
-                .start()) {
+        ClusterBuilder builder = ForkedCluster.in(directory).settings("cluster.retained-bytes=512MiB");
+        for (int id = 1; id <= 3; id++) {
+            // Otherwise the resident memory grows for minutes, until garbage has filled the fixed heap once.
+            builder.runUnder(id, List.of("env", "MILLRACE_JAVA_OPTS=-XX:+AlwaysPreTouch"));
+        }
+        try (ForkedCluster cluster = builder.start()) {
             cluster.awaitHealthy();
             cluster.createTopic(NewTopic.of("flood", PARTITIONS)
                     .replicatedBy(3)
@@ -83,6 +88,38 @@ class OverloadIT {
             assertThat(refused).doesNotContainKeys(ErrorCode.INTERNAL, ErrorCode.CORRUPT);
             assertThat(floods).as("nobody is shut out").allMatch(flood -> flood.acknowledged() > 0);
             assertThat(late).as("memory does not grow").isLessThan(early + early / 8);
+        }
+    }
+
+    @Test
+    void aFollowerWithASlowDiskDoesNotRunOutOfMemory(@TempDir Path directory) {
+        try (ForkedCluster cluster =
+                ForkedCluster.in(directory).onFaultyMachines().start()) {
+            cluster.awaitHealthy();
+            List<Flood> floods = new ArrayList<>();
+            // Each topic has its own producers, so that the shard that the slow broker leads delays no other.
+            for (String topic : List.of("a", "b", "c")) {
+                cluster.createTopic(NewTopic.of(topic, 1).replicatedBy(3));
+                floods.add(new Flood(cluster.bootstrap(), topic, 0));
+                floods.add(new Flood(cluster.bootstrap(), topic, 0));
+            }
+            cluster.machine(2).delayFsyncs(Duration.ofMillis(700));
+            try {
+                floods.forEach(Flood::start);
+                await("1.5 GB of records")
+                        .atMost(Duration.ofMinutes(3))
+                        .failFast(() -> assertThat(cluster.ids()).allMatch(cluster::isAlive))
+                        .until(() ->
+                                floods.stream().mapToLong(Flood::acknowledged).sum() > 1_500_000);
+                floods.forEach(Flood::finish);
+            } finally {
+                floods.forEach(Flood::close);
+            }
+
+            cluster.machine(2).delayFsyncs(Duration.ZERO);
+
+            cluster.awaitWhole();
+            cluster.ids().forEach(id -> assertThat(cluster.log(id)).content().doesNotContain("enough direct memory"));
         }
     }
 

@@ -83,6 +83,11 @@ public record Machine(int cores, long memoryBytes, long heapBytes, long directLi
         return directBytes() / 8;
     }
 
+    /** Returns the maximum direct memory for replicated payloads that wait for their Raft entries. */
+    public long payloadBytes() {
+        return directBytes() / 4;
+    }
+
     /** Returns the native memory of all indexes together. */
     public long indexBytes() {
         long wanted = within(64 * MIB, heapBytes / 4, cacheBytesByCores());

@@ -160,8 +160,11 @@ public final class Membership implements AutoCloseable {
                     broker -> logEnds(peers, broker, nanos),
                     new FullDisks(nanos),
                     new WallClocks(nanos));
-            PayloadExchange exchange =
-                    new PayloadExchange(heard, () -> view.image().formats() >= Formats.THIRD, nanos);
+            PayloadExchange exchange = new PayloadExchange(
+                    heard,
+                    () -> view.image().formats() >= Formats.THIRD,
+                    config.machine().payloadBytes(),
+                    nanos);
             streams = streams(config, directory, exchange, tls);
             exchange.attach(streams);
             Membership membership = new Membership(

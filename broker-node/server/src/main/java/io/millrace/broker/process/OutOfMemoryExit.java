@@ -5,6 +5,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
@@ -17,18 +18,19 @@ import org.slf4j.Marker;
 public final class OutOfMemoryExit extends TurboFilter implements Thread.UncaughtExceptionHandler {
     private static final int MAX_CAUSES = 20;
 
-    private final Runnable exit;
+    private final Consumer<Throwable> exit;
 
-    OutOfMemoryExit(Runnable exit) {
+    OutOfMemoryExit(Consumer<Throwable> exit) {
         this.exit = exit;
     }
 
     /** Installs the handler in this process. */
     public static void install() {
-        OutOfMemoryExit watch = new OutOfMemoryExit(() -> {
+        OutOfMemoryExit watch = new OutOfMemoryExit(error -> {
             System.err.println(
                     "Out of memory: the broker is exiting because its state may be inconsistent. Increase the heap"
                             + " (MILLRACE_HEAP), or lower limits.bytes-in-flight.");
+            System.err.println(error.getMessage());
             Runtime.getRuntime().halt(ExitCode.OUT_OF_MEMORY.number());
         });
         Thread.setDefaultUncaughtExceptionHandler(watch);
@@ -64,7 +66,7 @@ public final class OutOfMemoryExit extends TurboFilter implements Thread.Uncaugh
         Throwable cause = failure;
         for (int i = 0; cause != null && i < MAX_CAUSES; i++) {
             if (cause instanceof OutOfMemoryError) {
-                exit.run();
+                exit.accept(cause);
                 return;
             }
             cause = cause.getCause();

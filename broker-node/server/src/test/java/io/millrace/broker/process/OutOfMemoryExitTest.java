@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 final class OutOfMemoryExitTest {
     private final AtomicInteger exits = new AtomicInteger();
-    private final OutOfMemoryExit watch = new OutOfMemoryExit(exits::incrementAndGet);
+    private final OutOfMemoryExit watch = new OutOfMemoryExit(error -> exits.incrementAndGet());
 
     @Test
     void seesWhatEndsAThread() {

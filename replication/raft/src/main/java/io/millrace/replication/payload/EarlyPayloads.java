@@ -9,11 +9,18 @@ import org.jspecify.annotations.Nullable;
 
 /** Payloads that arrived before their headers. Closes those that it discards. Not thread safe. */
 final class EarlyPayloads {
-    /** Above this limit the oldest payload is discarded, and pulled when its header arrives. */
-    private static final long MAX_BYTES = 64L << 20;
+    /** The highest limit. A single payload of this size is kept under any limit. */
+    static final long MAX_BYTES = 64L << 20;
 
     private final Map<PayloadId, ReceivedPayload> payloads = new LinkedHashMap<>();
     private long bytes;
+
+    /** Above this limit the oldest payload is discarded, and pulled when its header arrives. */
+    private long limitBytes = MAX_BYTES;
+
+    void limit(long availableBytes) {
+        limitBytes = availableBytes;
+    }
 
     void add(ReceivedPayload payload) {
         ReceivedPayload duplicate = payloads.put(payload.id(), payload);
@@ -22,7 +29,7 @@ final class EarlyPayloads {
             release(duplicate);
         }
         Iterator<ReceivedPayload> oldest = payloads.values().iterator();
-        while (bytes > MAX_BYTES && oldest.hasNext()) {
+        while (bytes > (payloads.size() == 1 ? MAX_BYTES : limitBytes) && oldest.hasNext()) {
             release(oldest.next());
             oldest.remove();
         }

@@ -36,11 +36,13 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     /** Maximum size of an attached payload. Above it, the additional copies cost more than a push. */
     public static final int MAX_ATTACHED_BYTES = 128 << 10;
 
+    private static final long MIN_SHARD_BYTES = 8 << 20;
     private static final long SWEEP_MILLIS = 10;
     private static final long PULL_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final PayloadEvents events;
     private final BooleanSupplier mayAttach;
+    private final long memoryBytes;
     private final LongSupplier nanos;
     private final Map<Integer, ShardPayloads> shards = new ConcurrentHashMap<>();
     private final Set<Integer> dead = ConcurrentHashMap.newKeySet();
@@ -55,8 +57,10 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     /**
      * @param mayAttach whether all brokers read attached payloads. An older one would ignore them, wait for a push, and
      *     then pull each payload
+     * @param memoryBytes is divided among the shards: see {@link #shardBytes}
      */
-    public PayloadExchange(PayloadEvents events, BooleanSupplier mayAttach, LongSupplier nanos) {
+    public PayloadExchange(PayloadEvents events, BooleanSupplier mayAttach, long memoryBytes, LongSupplier nanos) {
+        this.memoryBytes = memoryBytes;
         this.mayAttach = mayAttach;
         this.events = events;
         this.nanos = nanos;
@@ -85,6 +89,11 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     public void close(ShardPayloads payloads) {
         shards.remove(payloads.shard(), payloads);
         payloads.close();
+    }
+
+    /** Returns the limit for the payloads of one append request, and for those of a shard that precede their headers. */
+    public long shardBytes() {
+        return Math.max(MIN_SHARD_BYTES, Math.min(EarlyPayloads.MAX_BYTES, memoryBytes / Math.max(1, shards.size())));
     }
 
     /** Returns whether the stream to a broker is established. */
@@ -182,7 +191,7 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
         long timeoutNanos = Math.max(PULL_TIMEOUT_NANOS, ShardPayloads.transferNanos(pull.length()));
         var unused = peers.pull(pull.broker(), pull.id(), timeoutNanos).whenComplete((payload, failure) -> {
             if (payload != null) {
-                payloads.arrived(payload, nanos.getAsLong());
+                payloads.arrived(payload, /* isPulled= */ true, nanos.getAsLong());
             }
             payloads.pulled(pull, payload == null && failure == null, nanos.getAsLong());
             if (payload != null) {
@@ -207,7 +216,8 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
         if (shard == null) {
             payload.close();
         } else {
-            shard.arrived(payload, nanos.getAsLong());
+            shard.limitEarlyBytes(shardBytes());
+            shard.arrived(payload, /* isPulled= */ false, nanos.getAsLong());
         }
     }
 

@@ -86,6 +86,10 @@ public final class ShardPayloads {
     @GuardedBy("lock")
     private long arrivedIndex = -1;
 
+    /** Whether the last payload had to be pulled. The next ones are then not expected by push either. */
+    @GuardedBy("lock")
+    private boolean isCatchingUp;
+
     /** The time since when the first wanted payload has blocked the others. */
     @GuardedBy("lock")
     private long headSinceNanos;
@@ -118,6 +122,13 @@ public final class ShardPayloads {
 
     public void members(ShardMembers known) {
         members = known;
+    }
+
+    /** Sets the memory for payloads that arrive before their headers. */
+    void limitEarlyBytes(long bytes) {
+        synchronized (lock) {
+            early.limit(bytes);
+        }
     }
 
     ShardMembers members() {
@@ -168,8 +179,9 @@ public final class ShardPayloads {
     }
 
     /** Handles the arrival of a payload, pushed or pulled. This class closes it, immediately or later. */
-    void arrived(ReceivedPayload payload, long nowNanos) {
+    void arrived(ReceivedPayload payload, boolean isPulled, long nowNanos) {
         synchronized (lock) {
+            isCatchingUp = isPulled && wanted.containsKey(payload.id().raftIndex());
             arrivedIndex = Math.max(arrivedIndex, payload.id().raftIndex());
         }
         receive(payload, nowNanos);
@@ -356,6 +368,7 @@ public final class ShardPayloads {
         synchronized (lock) {
             int underWay = 0;
             long bytesUnderWay = 0;
+            long missedIndex = isCatchingUp ? Long.MAX_VALUE : arrivedIndex;
             for (WantedPayload each : wanted.values()) {
                 if (underWay == PULLS_AT_ONCE || bytesUnderWay >= window.bytes()) {
                     break;
@@ -363,7 +376,7 @@ public final class ShardPayloads {
                 if (each.pulling) {
                     underWay++;
                     bytesUnderWay += each.length;
-                } else if (each.payload == null && each.isDue(arrivedIndex, isBusy, nowNanos)) {
+                } else if (each.payload == null && each.isDue(missedIndex, isBusy, nowNanos)) {
                     int broker = each.source(members, connected);
                     if (broker >= 0) {
                         each.pulling = true;

@@ -126,8 +126,8 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         this.leadership = new LeadershipView(name, group.machine()::onLeadership);
         this.payloads = new ShardPayloads(group.shard(), group.shardLog(), group.machine()::payload, nanos);
         payloads.members(this);
-        ShardDataApi data =
-                new ShardDataApi(name, payloads, exchange, new DirectoryForce(raftDirectory), entered, failStop);
+        ShardDataApi data = new ShardDataApi(
+                name, payloads, exchange, new DirectoryForce(raftDirectory), entered, this::isLeader, failStop);
         port.starting(groupId, peerId, data::withoutPayloads, this::termNotStored);
         if (exchange != null) {
             exchange.open(payloads);
@@ -183,6 +183,11 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         } catch (IllegalStateException e) {
             return LogEnd.EMPTY;
         }
+    }
+
+    private boolean isLeader() {
+        RaftServer.Division server = division;
+        return server != null && server.getInfo().isLeader();
     }
 
     @Override

@@ -14,6 +14,7 @@ import java.nio.channels.WritableByteChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineEntryProto;
@@ -42,6 +43,7 @@ record ShardDataApi(
         @Nullable PayloadExchange exchange,
         DirectoryForce directory,
         EntrySequence entered,
+        BooleanSupplier isLeader,
         FailStop failStop)
         implements StateMachine.DataApi {
     /** A placeholder for the payload in Ratis' own data path. It makes Ratis call {@link #write}. */
@@ -103,26 +105,32 @@ record ShardDataApi(
         return EntryEnvelope.decode(entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer());
     }
 
+    private static int payloadLength(LogEntryProto entry) {
+        return entry.hasStateMachineLogEntry() ? envelope(entry).payloadLength() : 0;
+    }
+
     /**
      * Replaces the placeholders of an append request with small payloads. The request ends after the entry at which
-     * they reach {@code maxBytes}. Ratis would attach what {@link #read} returns, but without counting its size.
+     * they reach {@code maxAttachedBytes}, or at which all payloads reach {@link PayloadExchange#shardBytes}: the
+     * follower keeps them in memory until its fsync. Ratis would attach what {@link #read} returns, but without
+     * counting its size.
      */
-    AppendEntriesRequestProto withPayloads(AppendEntriesRequestProto request, long maxBytes) {
+    AppendEntriesRequestProto withPayloads(AppendEntriesRequestProto request, long maxAttachedBytes) {
+        long maxPayloadBytes = exchange == null ? Long.MAX_VALUE : exchange.shardBytes();
         List<LogEntryProto> entries = new ArrayList<>();
-        long bytes = 0;
+        long attachedBytes = 0;
+        long payloadBytes = 0;
         for (LogEntryProto entry : request.getEntriesList()) {
-            byte[] payload = attachment(entry);
-            if (payload == null) {
-                entries.add(entry);
-                continue;
-            }
-            entries.add(withData(entry, UnsafeByteOperations.unsafeWrap(payload)));
-            bytes += payload.length;
-            if (bytes >= maxBytes) {
+            int length = payloadLength(entry);
+            byte[] payload = attachment(entry, length);
+            entries.add(payload == null ? entry : withData(entry, UnsafeByteOperations.unsafeWrap(payload)));
+            attachedBytes += payload == null ? 0 : length;
+            payloadBytes += length;
+            if (attachedBytes >= maxAttachedBytes || payloadBytes >= maxPayloadBytes) {
                 break;
             }
         }
-        return bytes == 0
+        return attachedBytes == 0 && entries.size() == request.getEntriesCount()
                 ? request
                 : request.toBuilder().clearEntries().addAllEntries(entries).build();
     }
@@ -156,13 +164,12 @@ record ShardDataApi(
                 .build();
     }
 
-    private byte @Nullable [] attachment(LogEntryProto entry) {
-        if (exchange == null || !entry.hasStateMachineLogEntry()) {
+    private byte @Nullable [] attachment(LogEntryProto entry, int length) {
+        if (exchange == null || length == 0) {
             return null;
         }
         try {
-            int length = envelope(entry).payloadLength();
-            return length == 0 ? null : exchange.attachment(payloads, entry.getTerm(), entry.getIndex(), length);
+            return exchange.attachment(payloads, entry.getTerm(), entry.getIndex(), length);
         } catch (StorageException e) {
             return null; // the shard log is closed; the follower pulls the payload from another replica
         }
@@ -198,6 +205,11 @@ record ShardDataApi(
     @Override
     public CompletableFuture<Void> truncate(long logIndex) {
         try {
+            // Ratis checks a request and appends its entries on different threads. An election can fall in between.
+            if (isLeader.getAsBoolean()) {
+                throw new IllegalStateException(
+                        "a delayed request of the former leader would overwrite this leader's log");
+            }
             payloads.truncate(logIndex);
             return DONE;
         } catch (Throwable e) {

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -62,7 +63,7 @@ class ShardPayloadsTest {
             FutureTask<Void> flush = blockedFlush(payloads, 7);
             assertThat(payloads.isHeldUp()).isTrue();
 
-            payloads.arrived(new Received(first, (int) crc.getValue(), bytes), 103 * SECOND);
+            payloads.arrived(new Received(first, (int) crc.getValue(), bytes), false, 103 * SECOND);
             assertThat(written).isCompleted();
             flush.get(20, TimeUnit.SECONDS);
             assertThat(payloads.isHeldUp()).isFalse();
@@ -101,8 +102,45 @@ class ShardPayloadsTest {
             assertThat(written).isNotDone();
             assertThat(log.find(3, 7)).isNull();
 
-            payloads.arrived(new Received(id(7), CRC, BYTES), 0);
+            payloads.arrived(new Received(id(7), CRC, BYTES), true, 0);
             assertThat(written).isCompleted();
+        }
+    }
+
+    @Test
+    void theOldestEarlyPayloadIsDiscardedAtTheLimit(@TempDir Path directory) {
+        try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
+            ShardPayloads payloads = payloads(log);
+            ByteBuffer bytes = ByteBuffer.allocate(4 << 20);
+            payloads.limitEarlyBytes(3L * bytes.capacity());
+
+            for (int index = 1; index <= 4; index++) {
+                payloads.arrived(new Received(id(index), CRC, bytes), false, 0);
+            }
+
+            assertThat(payloads.lengthOf(id(1))).isEqualTo(-1);
+            assertThat(payloads.lengthOf(id(2))).isEqualTo(bytes.capacity());
+        }
+    }
+
+    @Test
+    void aReplicaThatCatchesUpDoesNotWaitForPushes(@TempDir Path directory) {
+        try (FileShardLog log = FileShardLog.open(directory.resolve("frames"))) {
+            record Members(int leader, Set<Integer> others) implements ShardMembers {}
+            ShardPayloads payloads = payloads(log);
+            payloads.members(new Members(2, Set.of(2)));
+            var unused = List.of(
+                    payloads.expect(id(7), 4, CRC, true, 0),
+                    payloads.expect(id(8), 4, CRC, true, 0),
+                    payloads.expect(id(9), 4, CRC, true, 0));
+
+            payloads.arrived(new Received(id(7), CRC, BYTES), /* isPulled= */ false, 0);
+            assertThat(payloads.pulls(Set.of(2), leader -> true, SECOND / 2)).isEmpty();
+
+            payloads.arrived(new Received(id(8), CRC, BYTES), /* isPulled= */ true, 0);
+            assertThat(payloads.pulls(Set.of(2), leader -> true, SECOND / 2))
+                    .extracting(ShardPayloads.Pull::id)
+                    .containsExactly(id(9));
         }
     }
 
@@ -118,7 +156,7 @@ class ShardPayloadsTest {
             // The truncation ends the wait for entry 8, but not that for entry 7.
             payloads.truncate(8);
             assertThatThrownBy(() -> flush.get(100, TimeUnit.MILLISECONDS)).isInstanceOf(TimeoutException.class);
-            payloads.arrived(new Received(id(7), CRC, BYTES), 0);
+            payloads.arrived(new Received(id(7), CRC, BYTES), true, 0);
             flush.get(20, TimeUnit.SECONDS);
             assertThat(log.find(3, 7)).isNotNull();
         }

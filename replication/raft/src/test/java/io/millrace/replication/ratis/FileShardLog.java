@@ -14,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +31,14 @@ public final class FileShardLog implements FrameLog, AutoCloseable {
     private final TreeMap<Long, Frame> frames = new TreeMap<>();
     private long lastIndex = -1;
     private int end;
+    private int unflushedBytes;
+    private int maxUnflushedBytes;
 
     /** Whether {@link #lend} succeeds. */
     volatile boolean isInMemory;
+
+    /** Each flush waits for this future. */
+    volatile CompletableFuture<Void> flushesAfter = CompletableFuture.completedFuture(null);
 
     FileShardLog(Path file, Consumer<String> observer) throws IOException {
         this.observer = observer;
@@ -101,12 +107,18 @@ public final class FileShardLog implements FrameLog, AutoCloseable {
         }
         Frame frame = put(term, raftIndex, payloadCrc, end, length);
         end = frame.end().position();
+        unflushedBytes += length;
+        maxUnflushedBytes = Math.max(maxUnflushedBytes, unflushedBytes);
         return frame.payload();
     }
 
     @Override
     public void flush() {
         observer.accept("flush");
+        flushesAfter.join();
+        synchronized (this) {
+            unflushedBytes = 0;
+        }
         try {
             channel.force(true);
         } catch (IOException e) {
@@ -173,6 +185,10 @@ public final class FileShardLog implements FrameLog, AutoCloseable {
         } catch (IOException e) {
             throw new StorageException(Kind.IO, "close", e);
         }
+    }
+
+    synchronized int maxUnflushedBytes() {
+        return maxUnflushedBytes;
     }
 
     synchronized Map<Long, Frame> frames() {

@@ -106,6 +106,24 @@ class ReplicatedPayloadTest {
     }
 
     @Test
+    void aReplicaThatCatchesUpFsyncsBeforeItsMemoryIsExceeded() throws Exception {
+        try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
+            Node leader = cluster.awaitLeader();
+            int follower = leader.id % 3 + 1;
+            cluster.stop(follower);
+            List<String> names = names("e", 20);
+            for (String name : names) {
+                cluster.propose(leader, name, TestRaftGroup.PAYLOAD_BYTES / 4).get(30, TimeUnit.SECONDS);
+            }
+
+            Node returned = cluster.start(follower);
+
+            cluster.awaitEqual(names);
+            assertThat(returned.shardLog.maxUnflushedBytes()).isBetween(1, TestRaftGroup.PAYLOAD_BYTES);
+        }
+    }
+
+    @Test
     void anotherLeadsWhenTheLeaderGoesAndNothingAcknowledgedIsLost() throws Exception {
         try (TestRaftGroup cluster = new TestRaftGroup(directory, 3)) {
             List<String> names = new ArrayList<>();

@@ -24,6 +24,7 @@ class ShardDataApiTest {
 
     private final List<String> failStops = new ArrayList<>();
     private boolean failing;
+    private boolean isLeader;
     private FileShardLog shardLog;
     private ShardDataApi data;
 
@@ -40,6 +41,7 @@ class ShardDataApiTest {
                 null,
                 new DirectoryForce(directory),
                 new EntrySequence(),
+                () -> isLeader,
                 (what, cause) -> failStops.add(what));
     }
 
@@ -76,6 +78,13 @@ class ShardDataApiTest {
     @Test
     void stopsTheNodeWhenAnEntryComesWithoutItsProposal() {
         assertStops(data.write(LogEntryProto.newBuilder().setIndex(7).build()));
+    }
+
+    @Test
+    void stopsTheNodeBeforeALeaderTruncatesItsLog() {
+        assertThat(data.truncate(3)).isCompleted();
+        isLeader = true;
+        assertStops(data.truncate(3));
     }
 
     private void assertStops(CompletableFuture<?> future) {

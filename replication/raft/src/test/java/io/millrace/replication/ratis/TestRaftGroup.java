@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Brokers with one shard each of the same group, in one process; payload goes over {@link LocalStreams}, headers over the one that brokers use. */
 public final class TestRaftGroup implements AutoCloseable {
+    static final int PAYLOAD_BYTES = 8 << 20;
+
     final LocalStreams.Net net = new LocalStreams.Net();
     final List<String> failStops = new CopyOnWriteArrayList<>();
     final AtomicInteger reopened = new AtomicInteger();
@@ -88,6 +90,7 @@ public final class TestRaftGroup implements AutoCloseable {
                         public void died(int broker) {}
                     },
                     () -> attaches,
+                    PAYLOAD_BYTES,
                     () -> payloadNanos.getAsLong());
             streams = new LocalStreams(net, id);
             exchange.attach(streams);

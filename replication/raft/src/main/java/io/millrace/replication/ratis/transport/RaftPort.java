@@ -12,6 +12,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -21,7 +22,10 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.apache.ratis.util.ProtoUtils;
@@ -40,7 +44,8 @@ import org.apache.ratis.util.ProtoUtils;
  * <p>Each group has a {@link GroupLane}, so that a slow disk of one group does not delay the others.
  */
 public final class RaftPort implements CallHandler {
-    private record Replica(ByteString peer, UnaryOperator<AppendEntriesRequestProto> detach, GroupLane lane) {}
+    private record Replica(
+            ByteString peer, UnaryOperator<AppendEntriesRequestProto> detach, GroupLane lane, AppendQueue appends) {}
 
     private final ThreadFactory threads;
     private final Map<ByteString, Replica> replicas = new ConcurrentHashMap<>();
@@ -73,7 +78,8 @@ public final class RaftPort implements CallHandler {
             UnaryOperator<AppendEntriesRequestProto> detach,
             Consumer<Throwable> unwritable) {
         replicas.put(
-                group.toByteString(), new Replica(peer.toByteString(), detach, new GroupLane(threads, unwritable)));
+                group.toByteString(),
+                new Replica(peer.toByteString(), detach, new GroupLane(threads, unwritable), new AppendQueue()));
     }
 
     /** Records that the group has started. From now on it also receives entries. */
@@ -108,11 +114,8 @@ public final class RaftPort implements CallHandler {
                 var append = AppendEntriesRequestProto.parseFrom(request);
                 RaftServer taking = server(append.getServerRequest());
                 Replica replica = replica(isFrom, append.getServerRequest(), true);
-                return replica.lane().inOrder(() -> {
-                    var unused = openDivision(taking, append.getServerRequest());
-                    return taking.appendEntriesAsync(replica.detach().apply(append))
-                            .thenApply(reply -> reply.toByteArray());
-                });
+                return replica.appends()
+                        .submit(append, next -> replica.lane().inOrder(() -> append(taking, replica, next)));
             } else if (kind == RaftCall.VOTE.number) {
                 var vote = RequestVoteRequestProto.parseFrom(request);
                 RaftServer taking = server(vote.getServerRequest());
@@ -149,19 +152,32 @@ public final class RaftPort implements CallHandler {
         return division;
     }
 
+    /** Withholds the acknowledgement if the term has ended: the replica may have voted before it had these entries. */
+    private static CompletableFuture<byte[]> append(
+            RaftServer server, Replica replica, AppendEntriesRequestProto request) throws IOException {
+        DivisionInfo info = openDivision(server, request.getServerRequest()).getInfo();
+        return server.appendEntriesAsync(replica.detach().apply(request))
+                .thenCompose(reply ->
+                        reply.getResult() == AppendResult.SUCCESS && info.getCurrentTerm() > request.getLeaderTerm()
+                                ? refused("the leader's term has ended")
+                                : done(reply.toByteArray()));
+    }
+
     /**
      * Withholds a vote whose term is not stored. The replica's own election, which has ended when Ratis returns, may have
-     * overwritten it with an older term.
+     * overwritten it with an older term. Also withholds it if the log has passed the candidate's since Ratis compared them,
+     * because the new entries may have been acknowledged.
      */
     static RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request) throws IOException {
         RequestVoteReplyProto reply = server.requestVote(request);
         if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
-            long storedTerm = openDivision(server, request.getServerRequest())
-                    .getRaftLog()
-                    .loadMetadata()
-                    .getTerm();
-            if (storedTerm < request.getCandidateTerm()) {
+            RaftLog log = openDivision(server, request.getServerRequest()).getRaftLog();
+            if (log.loadMetadata().getTerm() < request.getCandidateTerm()) {
                 throw new CallRefusedException("the vote was not stored");
+            }
+            TermIndex last = log.getLastEntryTermIndex();
+            if (last != null && last.compareTo(TermIndex.valueOf(request.getCandidateLastEntry())) > 0) {
+                throw new CallRefusedException("the replica has received newer entries");
             }
         }
         return reply;

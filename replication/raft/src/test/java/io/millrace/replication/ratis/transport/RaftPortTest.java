@@ -31,6 +31,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.apache.ratis.util.LifeCycle;
@@ -97,10 +98,15 @@ class RaftPortTest {
     }
 
     @Test
-    void withholdsAVoteWhoseTermWasOverwritten() throws IOException {
+    void withholdsAVoteWhoseTermWasOverwrittenOrWhoseCandidateWasOvertaken() throws IOException {
         DivisionInfo info = answering(DivisionInfo.class, "getLifeCycleState", LifeCycle.State.RUNNING);
-        RaftLog log =
-                answering(RaftLog.class, "loadMetadata", RaftStorageMetadata.valueOf(5, RaftPeerId.valueOf("b1-1")));
+        RaftLog log = answering(
+                RaftLog.class,
+                Map.of(
+                        "loadMetadata",
+                        RaftStorageMetadata.valueOf(5, RaftPeerId.valueOf("b1-1")),
+                        "getLastEntryTermIndex",
+                        TermIndex.valueOf(4, 10)));
         var division = answering(RaftServer.Division.class, Map.of("getInfo", info, "getRaftLog", log));
         var granted = RequestVoteReplyProto.newBuilder();
         granted.getServerReplyBuilder().setSuccess(true);
@@ -111,7 +117,11 @@ class RaftPortTest {
                 .getRaftGroupIdBuilder()
                 .setId(RaftGroupId.randomId().toByteString());
 
-        assertThat(RaftPort.vote(server, request.setCandidateTerm(5).build())).isEqualTo(granted.build());
+        request.setCandidateTerm(5)
+                .setCandidateLastEntry(TermIndex.valueOf(4, 9).toProto());
+        assertThatThrownBy(() -> RaftPort.vote(server, request.build())).hasMessageContaining("newer entries");
+        request.setCandidateLastEntry(TermIndex.valueOf(4, 10).toProto());
+        assertThat(RaftPort.vote(server, request.build())).isEqualTo(granted.build());
         assertThatThrownBy(
                         () -> RaftPort.vote(server, request.setCandidateTerm(6).build()))
                 .isInstanceOf(CallRefusedException.class);
