@@ -61,13 +61,13 @@ final class Regrouping {
      * @return empty if there is nothing to do, or not enough room
      */
     Set<Integer> next(List<Candidate> candidates, long room) {
-        List<Candidate> group = files.isEmpty()
-                ? newGroup(candidates)
-                : candidates.stream()
+        List<Candidate> group = isInProgress()
+                ? candidates.stream()
                         .filter(candidate -> files.contains(candidate.file()))
-                        .toList();
+                        .toList()
+                : newGroup(candidates);
         boolean isRoom = group.stream().mapToLong(Candidate::liveBytes).sum() <= room;
-        if (files.isEmpty() && isRoom) {
+        if (!isInProgress() && isRoom) {
             files = group.stream().map(Candidate::file).collect(Collectors.toUnmodifiableSet());
         }
         return isRoom ? files : Set.of();
