@@ -51,7 +51,7 @@ record ConsistentSnapshot(
                 .add(shard));
 
         Long dateOffset = term.image().formats() >= Formats.FOURTH ? calls.dateOffsetMillis() : null;
-        Map<Integer, ItemResult<ClockReading>> clocks = calls.clocks(led.keySet());
+        Map<Integer, ItemResult<ClockReading>> clocks = ClockReading.fastest(led.keySet(), calls::clocks);
         long instant = services.now() + lead.toNanos();
         long shardMillis = term.nowMillis() + lead.toMillis();
         long dateMillis = dateOffset == null ? shardMillis : dateOffset + TimeUnit.NANOSECONDS.toMillis(instant);
