@@ -1,5 +1,6 @@
 package io.millrace.tiered.backup;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.metadata.routing.ItemResult;
@@ -63,7 +64,7 @@ final class ClockReadingTest {
                 brokers -> brokers.stream()
                         .collect(Collectors.toMap(
                                 broker -> broker,
-                                broker -> responses.get(broker).next())));
+                                broker -> requireNonNull(responses.get(broker)).next())));
 
         assertThat(ItemResult.succeeded(fastest).values())
                 .extracting(reading -> reading.receivedNanos() / MILLI)
