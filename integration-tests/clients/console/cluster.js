@@ -18,7 +18,11 @@ async function broker(request) {
 const LISTS = { overview: '#/', topics: '#/topics', groups: '#/groups', queues: '#/queues', exchanges: '#/exchanges' };
 const PAGES = { ...LISTS, topic: '#/topic/orders', queue: '#/queue/jobs', clients: '#/clients', brokers: '#/brokers', broker: '#/broker/3' };
 
-const publish = (value, partition) => call('Produce.Publish', { topic: 'orders', records: [{ partition, value: base64(value) }] });
+let sequence = 0;
+
+/** Stores one record exactly once, even if a change of leader causes a retry. */
+const publish = (value, partition) =>
+  call('Produce.Publish', { topic: 'orders', producer: 'script', sequence: sequence++, records: [{ partition, value: base64(value) }] });
 
 async function createObjects() {
   await call('Admin.CreateTopic', { name: 'orders', partitions: 6 });

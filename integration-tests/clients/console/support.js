@@ -38,9 +38,12 @@ export const call = (method, request = {}, headers = {}) =>
       body: JSON.stringify(request),
     });
     const answer = await response.json();
+    // A response with status 200 can have an error for each record or partition.
+    const errors = response.ok ? (answer.results ?? []).flatMap(({ error }) => error ?? []) : [answer.error];
     // Shards of a young cluster change their leaders.
-    assert.ok(response.ok || answer.error?.retryable, `${method}: ${JSON.stringify(answer)}`);
-    return response.ok && answer;
+    const canRetry = errors.every((error) => error?.retryable);
+    assert.ok(canRetry, `${method}: ${JSON.stringify(answer)}`);
+    return errors.length === 0 && answer;
   });
 
 export async function withBrowser(use, args = []) {
