@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
@@ -46,7 +47,8 @@ import org.slf4j.LoggerFactory;
  * again.
  *
  * <p>An extent that is damaged or unreadable is not moved, and its file is kept. A copy would get a valid checksum and
- * hide the damage. The other extents of the file are moved. The rewriter retries such a file after the next start.
+ * hide the damage. The extent is reported, so that a repair can replace it, and the other extents of the pass are moved.
+ * The rewriter retries such a file for an erasure, and after the next start.
  *
  * <p>Memory: the rows of {@link #MAX_EXTENTS} extents, the largest extent, and buffers of 8 MiB. One thread at a time
  * calls {@link #rewrite}; any thread may read the metrics.
@@ -71,6 +73,7 @@ public final class Rewriter {
     private final ShardLog log;
     private final PartitionIndex index;
     private final Function<Rows, ExtentCheck> checks;
+    private final Consumer<ExtentRow> onDamage;
     private final Relocation relocation;
     private final DeadBytes dead;
     private final Regrouping regrouping;
@@ -88,6 +91,7 @@ public final class Rewriter {
 
     /**
      * @param checks returns the check for extents that were found in a view
+     * @param onDamage receives each extent that cannot be moved because it is damaged, possibly more than once
      * @param dead reports which files must be removed in any case
      * @param partitions returns the number of partitions in the shard
      * @param mayRegroup returns false while no new group may start. A group in progress is completed, to free its files.
@@ -96,6 +100,7 @@ public final class Rewriter {
             ShardLog log,
             PartitionIndex index,
             Function<Rows, ExtentCheck> checks,
+            Consumer<ExtentRow> onDamage,
             RowChanges changes,
             DeadBytes dead,
             IntSupplier partitions,
@@ -103,6 +108,7 @@ public final class Rewriter {
         this.log = log;
         this.index = index;
         this.checks = checks;
+        this.onDamage = onDamage;
         this.regrouping = new Regrouping(partitions);
         this.mayRegroup = mayRegroup;
         this.relocation = new Relocation(log, changes);
@@ -123,6 +129,7 @@ public final class Rewriter {
         long erasures = dead.orders();
         try (PartitionIndex.View view = index.view()) {
             Pass pass = new Pass(view, FileRows.all(view), erasures);
+            removeEmptied(pass.files());
             List<Candidate> candidates = candidates(segments, pass.files(), row -> row.lastRaftIndex() < floor);
             List<Candidate> retained = candidates(segments, pass.files(), row -> row.lastRaftIndex() >= floor);
             retained.removeIf(file -> !Regrouping.isScattered(file));
@@ -270,8 +277,17 @@ public final class Rewriter {
     }
 
     private void leaveDamaged(ExtentRow extent) {
-        LOG.warn("Cannot reclaim a segment file because it contains corrupt records: {}", extent);
+        if (!damaged.contains(extent.file())) {
+            LOG.warn("Cannot reclaim a segment file until its corrupt records are repaired or deleted: {}", extent);
+        }
+        onDamage.accept(extent);
         leaveAlone(Set.of(extent.file()));
+    }
+
+    /** Stops counting a file as damaged once all its extents were repaired, moved or deleted. */
+    private void removeEmptied(List<FileRow> files) {
+        damaged.removeIf(file -> files.stream().noneMatch(row -> row.file() == file && row.liveBytes() > 0));
+        damagedFiles = damaged.size();
     }
 
     private void leaveAlone(Set<Integer> files) {

@@ -45,6 +45,7 @@ final class RewriteRig {
             new LogConfig(64 << 10, 16 << 10, 64 << 10, 4, Duration.ofSeconds(30), 16 << 10, Duration.ZERO);
 
     final FaultyFileOps disk = new FaultyFileOps();
+    final List<ExtentRow> reportedDamage = new ArrayList<>();
     private final List<Entry> raftLog = new ArrayList<>();
     private final Map<Integer, TreeMap<Long, byte[]>> model = new TreeMap<>();
     private final Map<Integer, Long> ends = new HashMap<>();
@@ -80,7 +81,15 @@ final class RewriteRig {
                 bytes -> {});
         cleaner = new DeadFileCleaner(log, index);
         dead = new DeadBytes(log, index);
-        rewriter = new Rewriter(log, index, rows -> this::isSound, this::amend, dead, model::size, () -> mayRegroup);
+        rewriter = new Rewriter(
+                log,
+                index,
+                rows -> this::isSound,
+                reportedDamage::add,
+                this::amend,
+                dead,
+                model::size,
+                () -> mayRegroup);
     }
 
     void orderErasure() {

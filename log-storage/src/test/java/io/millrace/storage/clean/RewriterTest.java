@@ -256,12 +256,14 @@ class RewriterTest {
         rig.clean();
         assertThat(rig.row(KEPT, 2)).isEqualTo(damaged);
         assertThat(rig.rewriter.damagedFiles()).isEqualTo(1);
+        assertThat(rig.reportedDamage).containsExactly(damaged);
         assertThat(ShardLog.isMoved(rig.row(KEPT, 1).file())).isTrue();
         assertThat(ShardLog.isMoved(rig.row(KEPT, 3).file())).isTrue();
         assertThat(rig.files()).contains(0).doesNotContain(1);
         rig.trim(KEPT, 3);
         assertThat(rig.settle(random)).isLessThan(rig.liveBytes() + 2 * SEGMENT_BYTES);
         assertThat(rig.files()).doesNotContain(0);
+        assertThat(rig.rewriter.damagedFiles()).isZero();
     }
 
     @Test

@@ -11,6 +11,8 @@ import io.millrace.record.LogRecord;
 import io.millrace.replication.clean.Erasure;
 import io.millrace.replication.clean.Erasure.Step;
 import io.millrace.replication.clean.Erasure.Target;
+import io.millrace.replication.extent.DamagedExtent;
+import io.millrace.replication.extent.StoredExtents;
 import io.millrace.replication.local.LocalReplicatedLog;
 import io.millrace.replication.shard.StoredBatches;
 import io.millrace.replication.state.CommandResult;
@@ -21,13 +23,17 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.ManualTime;
 import io.millrace.time.Time;
+import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,6 +78,40 @@ class ErasureTest {
                             .filter(record -> !text(record.key()).equals(SECRET))
                             .map(LogRecord::offset)
                             .toList());
+        }
+    }
+
+    @Test
+    void damageThatBlocksAnErasureIsReportedForRepair(@TempDir Path directory) throws IOException {
+        try (DiskReplica replica = new DiskReplica(directory, "p1", Time.of(time, time), time)) {
+            start(replica);
+            append(replica, P0, SECRET, SECRET);
+            append(replica, P1, "other", "kept");
+            StoredBatches.Stored intact =
+                    Objects.requireNonNull(replica.shard.batches().next(P1, 0, 2));
+            Erasure.step(replica.shard.batches(), P0, Target.offset(0), 0, 2, Pace.UNBOUNDED);
+            replica.closeFiles();
+            try (RandomAccessFile file = new RandomAccessFile(
+                    replica.paths.log().resolve("0000000000.seg").toFile(), "rw")) {
+                file.seek(intact.row().position() + intact.row().length() - 2L);
+                file.write('!');
+            }
+            replica.open();
+            startTerm(replica, 2);
+            StoredExtents stored = replica.shard.stored();
+            assertThat(stored.damaged()).isEmpty();
+
+            execute(replica, new ShardCommand.OrderErasure());
+            maintainUntil(replica, () -> replica.shard.stats().damagedFiles() == 1);
+            assertThat(stored.damaged()).extracting(DamagedExtent::row).containsExactly(intact.row());
+            assertThat(replica.shard.files().isErasing()).isTrue();
+
+            assertThat(stored.refill(Map.of(stored.damaged().get(0), intact.batches())))
+                    .isOne();
+            maintainUntil(replica, () -> !replica.shard.files().isErasing());
+            assertThat(ByteSearch.filesWith(directory, SECRET)).isEmpty();
+            assertThat(replica.values(P1)).containsExactly("kept", "beside");
+            assertThat(replica.shard.stats().damagedFiles()).isZero();
         }
     }
 
@@ -146,6 +186,11 @@ class ErasureTest {
     private void order(DiskReplica replica) {
         CommandResult ordered = execute(replica, new ShardCommand.OrderErasure());
         long index = ((ShardCommand.ErasureOrdered) ordered).raftIndex();
+        maintainUntil(replica, () -> replica.shard.files().erasedTo() >= index);
+        assertThat(replica.shard.files().isErasing()).isFalse();
+    }
+
+    private void maintainUntil(DiskReplica replica, BooleanSupplier condition) {
         // Files go away on a thread that pauses by the machine's clock.
         await().atMost(Duration.ofSeconds(60))
                 .pollInterval(Duration.ofMillis(20))
@@ -154,14 +199,17 @@ class ErasureTest {
                     execute(replica, new ShardCommand.FillLog(10));
                     replica.shard.files().checkpoint();
                     replica.shard.files().rewrite(0, Pace.UNBOUNDED);
-                    return replica.shard.files().erasedTo() >= index;
+                    return condition.getAsBoolean();
                 });
-        assertThat(replica.shard.files().isErasing()).isFalse();
+    }
+
+    private static void startTerm(DiskReplica replica, int term) {
+        replica.shard.start(
+                LocalReplicatedLog.open(replica.log, replica.shard.machine(), term, LocalReplicatedLog.Hook.NONE));
     }
 
     private static void start(DiskReplica replica) {
-        replica.shard.start(
-                LocalReplicatedLog.open(replica.log, replica.shard.machine(), 1, LocalReplicatedLog.Hook.NONE));
+        startTerm(replica, 1);
         replica.shard
                 .execute(
                         new ShardCommand.CreatePartitions(List.of(

@@ -238,6 +238,26 @@ public final class StoredExtents {
         return serving.call(() -> new PartitionScan(index, shardLog, damaged, upTo, visitor).run());
     }
 
+    /** Reads a local extent and records its damage for a repair, unless the extent was moved or deleted. */
+    public void check(ExtentRow row) {
+        onIndex(() -> {
+            try (PartitionIndex.View view = index.view()) {
+                Partition partition = PartitionRow.get(view, row.partition());
+                if (partition != null && ExtentRows.isUnchanged(view, row)) {
+                    check(view, row, partition.id());
+                }
+            }
+        });
+    }
+
+    private void check(PartitionIndex.View view, ExtentRow row, PartitionId id) {
+        try {
+            whole(new ExtentReader(shardLog, row, EpochRow.all(view, row.partition())), row);
+        } catch (DamageException e) {
+            damaged.found(DamagedExtent.of(id, row, e.damage()));
+        }
+    }
+
     /** As {@link #scan}, from an offset on. Returns the scan, which knows where it has ended. */
     PartitionScan scanFrom(Partition upTo, long offset, ScanVisitor visitor) {
         PartitionScan scan = new PartitionScan(index, shardLog, damaged, upTo, visitor);

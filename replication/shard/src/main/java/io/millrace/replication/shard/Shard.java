@@ -177,7 +177,8 @@ public final class Shard implements AutoCloseable {
         this.groups = new GroupReads(this::viewing, this::viewing, starts, time::date);
         this.reader = new PartitionReader(
                 index, machine.table(), machine.newest(), starts, shardLog, stored.known(), offloaded);
-        this.files = new ShardFiles(id, shardLog, index, machine, cleaner, dead, this::checkAvailable, nanoTime);
+        this.files =
+                new ShardFiles(id, shardLog, index, machine, cleaner, dead, stored, this::checkAvailable, nanoTime);
         this.reassignments = new ShardReassignments(this, machine.tenures(), time::clock);
     }
 

@@ -8,6 +8,7 @@ import io.millrace.replication.checkpoint.CheckpointMaker;
 import io.millrace.replication.checkpoint.CheckpointManifest;
 import io.millrace.replication.checkpoint.CheckpointedReplica;
 import io.millrace.replication.extent.SoundExtents;
+import io.millrace.replication.extent.StoredExtents;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.ShardLog;
@@ -77,6 +78,7 @@ public final class ShardFiles {
             ShardMachine machine,
             DeadFileCleaner cleaner,
             DeadBytes dead,
+            StoredExtents stored,
             Runnable available,
             LongSupplier nanoTime) {
         this.id = id;
@@ -89,6 +91,7 @@ public final class ShardFiles {
                 shardLog,
                 index,
                 SoundExtents::new,
+                stored::check,
                 machine::amend,
                 dead,
                 () -> machine.table().size(),
