@@ -262,8 +262,8 @@ public final class Admin {
     /**
      * Erases all existing records with this key from the files of all replicas. Other records keep their offsets.
      *
-     * <p>Blocks without a timeout until the erasure is complete, or only unreachable brokers remain; the receipt lists
-     * them. An interrupt ends the wait. Idempotent.
+     * <p>Blocks without a timeout until the erasure is complete, or only unreachable or unrepairable replicas remain;
+     * the receipt lists them. An interrupt ends the wait. Idempotent.
      *
      * @param listener called periodically with the progress, on the calling thread
      */

@@ -57,15 +57,25 @@ final class DamagedMoveTest {
 
     private static void damage(TestCluster cluster, int... brokers) throws IOException {
         for (int broker : brokers) {
-            Path file = cluster.directory(broker).resolve("shards/1/log/0000000000.seg");
+            Path file = firstSegment(cluster, broker);
             await("broker " + broker + " has written the records")
                     .ignoreExceptions()
                     .until(() -> Files.readString(file, ISO_8859_1).contains(VALUES.get(2)));
-            try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-                open.seek(Files.readString(file, ISO_8859_1).indexOf(VALUES.get(1)));
-                open.write('!');
-            }
+            damage(cluster, broker, VALUES.get(1));
         }
+    }
+
+    /** Changes one byte of a text in the first segment file of shard 1. */
+    static void damage(TestCluster cluster, int broker, String text) throws IOException {
+        Path file = firstSegment(cluster, broker);
+        try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
+            open.seek(Files.readString(file, ISO_8859_1).indexOf(text));
+            open.write('!');
+        }
+    }
+
+    private static Path firstSegment(TestCluster cluster, int broker) {
+        return cluster.directory(broker).resolve("shards/1/log/0000000000.seg");
     }
 
     private static boolean hasSegments(TestCluster cluster, int broker) {

@@ -18,6 +18,7 @@ import io.millrace.v1.EraseRecordsResponse;
 import io.millrace.v1.ErasedReplica;
 import io.millrace.v1.ErasureReceipt;
 import io.millrace.v1.FetchServiceGrpc;
+import io.millrace.v1.PartitionStart;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
@@ -25,7 +26,9 @@ import io.millrace.v1.PublishResult;
 import io.millrace.v1.RecordPlace;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
+import io.millrace.v1.TrimTopicRequest;
 import io.millrace.v1.VerifyReplicasRequest;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -201,5 +204,47 @@ final class EraseRecordsTest {
         ErasureReceipt whole = erase(cluster, one);
         assertThat(whole.getReplicasList()).allMatch(each -> each.getCleanAtMillis() > 0);
         assertThat(cluster.ids()).noneMatch(id -> isFound(cluster, id));
+    }
+
+    @Test
+    void anErasureRepairsCorruptRecordsAndReportsThoseWithoutAnIntactCopy() throws IOException {
+        try (TestCluster cluster = TestCluster.start(directory, 3)) {
+            cluster.createTopic(1, "customers", 1);
+            PreferredLeaders.elect(cluster);
+            for (String value : List.of("lost value", "repaired value", SECRET)) {
+                publish(cluster, List.of(record(value, value)));
+            }
+            assertEqual(cluster);
+            // Running brokers would read the records from their memory.
+            cluster.stopAll();
+            for (int broker : List.of(1, 2, 3)) {
+                DamagedMoveTest.damage(cluster, broker, "lost value");
+            }
+            DamagedMoveTest.damage(cluster, 3, "repaired value");
+            cluster.startAll();
+            PreferredLeaders.elect(cluster);
+
+            EraseRecordsRequest.Builder secret = EraseRecordsRequest.newBuilder()
+                    .setRecord(RecordPlace.newBuilder().setOffset(2));
+            assertThat(erase(cluster, secret).getReplicasList()).hasSize(3).allSatisfy(replica -> {
+                assertThat(replica.getCleanAtMillis()).isZero();
+                assertThat(replica.getProblem()).contains("corrupt records without an intact copy");
+            });
+            assertThat(cluster.broker(3).broker.shards().required(1).stored().repairedSinceStart())
+                    .isOne();
+
+            cluster.broker(1)
+                    .admin()
+                    .trimTopic(TrimTopicRequest.newBuilder()
+                            .setName("customers")
+                            .addPartitions(PartitionStart.newBuilder().setLogStart(1))
+                            .build());
+            assertThat(erase(cluster, secret).getReplicasList())
+                    .hasSize(3)
+                    .allMatch(each -> each.getCleanAtMillis() > 0);
+            assertThat(cluster.ids()).noneMatch(id -> isFound(cluster, id));
+            assertThat(read(cluster)).containsOnlyKeys("repaired value");
+            assertEqual(cluster);
+        }
     }
 }

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An extent that is damaged or unreadable is not moved, and its file is kept. A copy would get a valid checksum and
  * hide the damage. The extent is reported, so that a repair can replace it, and the other extents of the pass are moved.
- * The rewriter retries such a file for an erasure, and after the next start.
+ * The rewriter retries such a file once that extent is replaced or deleted, for an erasure, and after the next start.
  *
  * <p>Memory: the rows of {@link #MAX_EXTENTS} extents, the largest extent, and buffers of 8 MiB. One thread at a time
  * calls {@link #rewrite}; any thread may read the metrics.
@@ -81,7 +81,12 @@ public final class Rewriter {
     private final ExtentSearch dyingSearch = new ExtentSearch();
     private final ExtentSearch groupSearch = new ExtentSearch();
     private final Set<Integer> preloaded = new HashSet<>();
-    private final Set<Integer> damaged = new HashSet<>();
+
+    /** The last damaged extent that was found in each file. */
+    private final Map<Integer, ExtentRow> damaged = new HashMap<>();
+
+    /** The files that are skipped: those with a damaged extent, and those whose live bytes belong to no extent. */
+    private final Set<Integer> skipped = new HashSet<>();
 
     private volatile long movedBytes;
     private volatile long regroupedBytes;
@@ -129,7 +134,7 @@ public final class Rewriter {
         long erasures = dead.orders();
         try (PartitionIndex.View view = index.view()) {
             Pass pass = new Pass(view, FileRows.all(view), erasures);
-            removeEmptied(pass.files());
+            retryRepaired(view);
             List<Candidate> candidates = candidates(segments, pass.files(), row -> row.lastRaftIndex() < floor);
             List<Candidate> retained = candidates(segments, pass.files(), row -> row.lastRaftIndex() >= floor);
             retained.removeIf(file -> !Regrouping.isScattered(file));
@@ -206,7 +211,7 @@ public final class Rewriter {
             return last != null;
         }
         if (!move(pass, scattered, extents, pace)
-                && !extents.stream().allMatch(extent -> damaged.contains(extent.file()))) {
+                && !extents.stream().allMatch(extent -> skipped.contains(extent.file()))) {
             return false;
         }
         regrouping.moved(extents.get(extents.size() - 1));
@@ -256,7 +261,7 @@ public final class Rewriter {
                     || row.liveBytes() == 0
                     || !isWanted.test(row)
                     || !segment.sealed()
-                    || (damaged.contains(row.file()) && !dead.mustGo(segment, row)) // it may be repaired by now
+                    || (skipped.contains(row.file()) && !dead.mustGo(segment, row)) // a read error may be transient
                     || DeadFileCleaner.isAhead(row.file(), durable)) {
                 continue;
             }
@@ -277,22 +282,27 @@ public final class Rewriter {
     }
 
     private void leaveDamaged(ExtentRow extent) {
-        if (!damaged.contains(extent.file())) {
+        if (damaged.put(extent.file(), extent) == null) {
             LOG.warn("Cannot reclaim a segment file until its corrupt records are repaired or deleted: {}", extent);
         }
-        onDamage.accept(extent);
         leaveAlone(Set.of(extent.file()));
+        onDamage.accept(extent);
     }
 
-    /** Stops counting a file as damaged once all its extents were repaired, moved or deleted. */
-    private void removeEmptied(List<FileRow> files) {
-        damaged.removeIf(file -> files.stream().noneMatch(row -> row.file() == file && row.liveBytes() > 0));
-        damagedFiles = damaged.size();
+    /** Stops skipping the files whose damaged extent was replaced or deleted. */
+    private void retryRepaired(Rows view) {
+        for (ExtentRow extent : List.copyOf(damaged.values())) {
+            if (!ExtentRows.isUnchanged(view, extent)) {
+                damaged.remove(extent.file());
+                skipped.remove(extent.file());
+            }
+        }
+        damagedFiles = skipped.size();
     }
 
     private void leaveAlone(Set<Integer> files) {
-        damaged.addAll(files);
-        damagedFiles = damaged.size();
+        skipped.addAll(files);
+        damagedFiles = skipped.size();
     }
 
     /** Returns the bytes of extents moved since the start. */

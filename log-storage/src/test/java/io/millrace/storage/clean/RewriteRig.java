@@ -54,6 +54,7 @@ final class RewriteRig {
     DeadFileCleaner cleaner;
     private DeadBytes dead;
     Rewriter rewriter;
+    Consumer<ExtentRow> onDamage = reportedDamage::add;
     boolean mayRegroup = true;
     private long floor;
 
@@ -85,7 +86,7 @@ final class RewriteRig {
                 log,
                 index,
                 rows -> this::isSound,
-                reportedDamage::add,
+                extent -> onDamage.accept(extent),
                 this::amend,
                 dead,
                 model::size,

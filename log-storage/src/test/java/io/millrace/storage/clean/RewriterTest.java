@@ -267,6 +267,31 @@ class RewriterTest {
     }
 
     @Test
+    void aFileIsRewrittenOnceItsDamagedExtentIsDeleted() {
+        RewriteRig rig = interleaved();
+        ExtentRow damaged = rig.row(KEPT, 0);
+        rig.crash(random);
+        rig.disk.flipBit(RewriteRig.DIRECTORY.resolve("0000000000.seg"), damaged.position() + 17, 3);
+        rig.flush();
+        rig.onDamage = extent -> {
+            throw new IllegalStateException("This ends the pass before it has moved the other extents.");
+        };
+        assertThatThrownBy(() -> {
+                    while (rig.rewrite()) {
+                        rig.flush();
+                    }
+                })
+                .isInstanceOf(IllegalStateException.class);
+        assertThat(rig.rewriter.damagedFiles()).isOne();
+        assertThat(rig.row(KEPT, 1).file()).isZero();
+
+        rig.trim(KEPT, 1);
+        rig.settle(random);
+        assertThat(rig.files()).doesNotContain(0);
+        assertThat(rig.rewriter.damagedFiles()).isZero();
+    }
+
+    @Test
     void aReaderOfTheOldPlaceIsToldThatItIsGone() {
         RewriteRig rig = interleaved();
         ExtentRow old = rig.row(KEPT, 0);

@@ -79,7 +79,7 @@ public record Erasures(
     /** Time between two rounds. Each round writes an entry, which lets the logs be purged, and queries the replicas. */
     private static final Duration ROUND_INTERVAL = Duration.ofSeconds(1);
 
-    /** Maximum wait for replicas that do not answer, once all others are clean. */
+    /** Maximum wait for replicas that are unreachable or cannot be repaired, once all others are clean. */
     private static final Duration ABSENT = Duration.ofSeconds(30);
 
     /** Maximum wait for replicas that answer. */
@@ -396,6 +396,9 @@ public record Erasures(
                         + fault.message() + ")");
             } else if (response.get().getRaftIndex() >= orders.getOrDefault(seat.shard(), Long.MAX_VALUE)) {
                 replica.setCleanAtMillis(wallClock.millis());
+            } else if (response.get().getUnrepairable()) {
+                replica.setProblem("a file has corrupt records without an intact copy; list them with"
+                        + " 'millrace verify --deep', delete them, and repeat the erasure");
             }
             return replica.build();
         }

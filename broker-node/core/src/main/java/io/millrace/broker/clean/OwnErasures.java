@@ -45,11 +45,7 @@ public record OwnErasures(
     public void register(Router router) {
         router.handlers().register(PeerServiceGrpc.getEraseStepMethod(), (request, deadline) -> step(request));
         router.handlers()
-                .register(
-                        PeerServiceGrpc.getErasedToMethod(),
-                        (request, deadline) -> ErasedToResponse.newBuilder()
-                                .setRaftIndex(erasedTo(request.getShard()))
-                                .build());
+                .register(PeerServiceGrpc.getErasedToMethod(), (request, deadline) -> erasedTo(request.getShard()));
     }
 
     /**
@@ -106,14 +102,19 @@ public record OwnErasures(
      * there are checkpoints for other brokers, or files that a copy has replaced. Both may contain bytes that the
      * replica's own files do not.
      */
-    private long erasedTo(int shardId) {
+    private ErasedToResponse erasedTo(int shardId) {
+        ErasedToResponse.Builder response = ErasedToResponse.newBuilder();
         if (ShardChanges.wasRemoved(image.get(), shardId)) {
-            return shards.isDeleted(shardId) ? Long.MAX_VALUE : -1;
+            return response.setRaftIndex(shards.isDeleted(shardId) ? Long.MAX_VALUE : -1)
+                    .build();
         }
-        long erased = shards.required(shardId).files().erasedTo();
-        return shards.checkpoints(shardId).isEmpty()
-                        && !shards.incoming(shardId).hasReplaced()
-                ? erased
-                : -1;
+        Shard shard = shards.required(shardId);
+        long erased = shard.files().erasedTo();
+        boolean hasCopies = !shards.checkpoints(shardId).isEmpty()
+                || shards.incoming(shardId).hasReplaced();
+        return response.setRaftIndex(hasCopies ? -1 : erased)
+                .setUnrepairable(
+                        shard.stored().known().isUnrepairable() && shard.stats().damagedFiles() > 0)
+                .build();
     }
 }

@@ -125,7 +125,7 @@ public final class DamagedExtents {
     }
 
     /** Returns whether extents are damaged, and no other replica has any of them. */
-    synchronized boolean isUnrepairable() {
+    public synchronized boolean isUnrepairable() {
         return !extents.isEmpty() && unrepairable.size() == extents.size();
     }
 
