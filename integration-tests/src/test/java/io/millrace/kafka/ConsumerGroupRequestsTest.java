@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Assignment;
 import org.apache.kafka.clients.consumer.ConsumerPartitionAssignor.Subscription;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
@@ -41,11 +42,12 @@ class ConsumerGroupRequestsTest {
 
     private static KafkaBroker broker;
     private static GroupConnection kafka;
+    private static Uuid topicId;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws IOException {
         broker = KafkaBroker.start(directory, "kafka.group-initial-delay=0ms", "kafka.group-max-members=2");
-        broker.broker().createTopic(TOPIC, 3);
+        topicId = FetchRequests.id(broker.broker().createTopic(TOPIC, 3));
         kafka = new GroupConnection(broker);
     }
 
@@ -78,6 +80,12 @@ class ConsumerGroupRequestsTest {
                         () -> send(request),
                         one -> !one.assignment().topicPartitions().isEmpty());
         return new Member(request.groupId(), request.memberId(), response.memberEpoch());
+    }
+
+    private static List<Integer> partitions(ConsumerGroupHeartbeatResponseData response) {
+        return response.assignment().topicPartitions().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .toList();
     }
 
     private static DescribedGroup describe(String group) {
@@ -128,6 +136,12 @@ class ConsumerGroupRequestsTest {
     @Test
     void anOldEpochCommitsOnlyThePartitionsThatTheMemberHasKept() {
         Member old = join(joining("epochs", "a").setServerAssignor("range"));
+        var all = new ConsumerGroupHeartbeatRequestData.TopicPartitions()
+                .setTopicId(topicId)
+                .setPartitions(List.of(0, 1, 2));
+        expect(
+                Errors.NONE,
+                joining("epochs", "a").setMemberEpoch(old.generation()).setTopicPartitions(List.of(all)));
         expect(Errors.NONE, joining("epochs", "b"));
         expect(Errors.GROUP_MAX_SIZE_REACHED, joining("epochs", "c"));
         await().until(() -> describe("epochs").groupState().equals("Reconciling"));
@@ -169,6 +183,25 @@ class ConsumerGroupRequestsTest {
                 .setPartitions(kept.partitions());
         int epoch = send(plain.duplicate().setTopicPartitions(List.of(owned))).memberEpoch();
         assertThat(send(plain.setMemberEpoch(epoch)).assignment()).isNull();
+    }
+
+    @Test
+    void theAckOfAnEarlierAssignmentDoesNotReleaseThePartitionsOfALaterOne() {
+        Member member = join(joining("late", "a").setServerAssignor("range"));
+        send(joining("late", "b"));
+        await().until(() -> describe("late").groupState().equals("Reconciling"));
+        var ack = new ConsumerGroupHeartbeatRequestData()
+                .setGroupId("late")
+                .setMemberId("a")
+                .setMemberEpoch(member.generation())
+                .setTopicPartitions(List.of());
+
+        assertThat(partitions(send(ack))).containsExactly(0, 1, 2);
+        assertThat(partitions(send(joining("late", "b")))).isEmpty();
+
+        // A member that never takes its partitions does not block the group.
+        assertThat(partitions(send(ack))).containsExactly(0, 1);
+        assertThat(partitions(send(joining("late", "b")))).containsExactly(2);
     }
 
     @Test

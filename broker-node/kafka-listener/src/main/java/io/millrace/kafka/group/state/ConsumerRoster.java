@@ -29,6 +29,9 @@ final class ConsumerRoster {
         /** Whether the member has listed exactly its assigned partitions. Until then, each response repeats them. */
         boolean isAcknowledged;
 
+        /** Whether a list of partitions was ignored since the last assignment, because it answered an earlier one. */
+        boolean hasSentLateAck;
+
         /** When the member is removed, unless it has released partitions, or has joined or synced if it is classic. */
         long deadline = NEVER;
 
