@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongUnaryOperator;
 import java.util.zip.CRC32C;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +63,11 @@ public final class BackupSteps {
 
     /** Writes records that do not compress, to the partitions in turn. */
     public static Content fill(MillraceClient client, String topic, int partitions, long records, int valueBytes) {
+        return fill(client, topic, record -> record % partitions, records, valueBytes);
+    }
+
+    static Content fill(
+            MillraceClient client, String topic, LongUnaryOperator partitionOf, long records, int valueBytes) {
         SplittableRandom random = new SplittableRandom(topic.hashCode());
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         Content content = Content.NONE;
@@ -71,7 +77,7 @@ public final class BackupSteps {
                 random.nextBytes(value);
                 content = content.plus(value);
                 producer.send(
-                        ProducerRecord.of(topic, value).toPartition((int) (i % partitions)),
+                        ProducerRecord.of(topic, value).toPartition((int) partitionOf.applyAsLong(i)),
                         (written, error) -> failure.compareAndSet(null, error));
             }
             producer.flush();

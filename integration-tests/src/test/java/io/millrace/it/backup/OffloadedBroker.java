@@ -51,7 +51,9 @@ public final class OffloadedBroker implements AutoCloseable {
         client.admin()
                 .createTopic(NewTopic.of(topic, partitions)
                         .configuredBy(Map.of("local.retention.bytes", Long.toString(retainedBytes))));
-        Content content = BackupSteps.fill(client, topic, partitions, records, VALUE_BYTES);
+        // The partitions are filled in sequence, so that the size of a block does not depend on the write rate.
+        Content content =
+                BackupSteps.fill(client, topic, record -> record * partitions / records, records, VALUE_BYTES);
         long limit = retainedBytes == 0 ? 0 : retainedBytes + SLACK_BYTES;
         EVENTUALLY.until(() -> BackupSteps.localBytes(client.admin(), topic), bytes -> bytes <= limit);
         return content;

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -18,9 +19,11 @@ import org.jspecify.annotations.Nullable;
 final class PendingBlocks {
     static final PendingBlocks NONE = new PendingBlocks(new IdentityHashMap<>());
 
-    private final IdentityHashMap<FetchQuery.Part, CompletableFuture<?>> loads;
+    private static final long MEMORY_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private PendingBlocks(IdentityHashMap<FetchQuery.Part, CompletableFuture<?>> loads) {
+    private final IdentityHashMap<FetchQuery.Part, BlockPendingException> loads;
+
+    private PendingBlocks(IdentityHashMap<FetchQuery.Part, BlockPendingException> loads) {
         this.loads = loads;
     }
 
@@ -36,10 +39,11 @@ final class PendingBlocks {
 
     /** Begins to load the blocks that parts lack. Reads the index. */
     static PendingBlocks request(FetchQuery query, PartChecks checks) {
-        return new PendingBlocks(lacking(query, checks, Integer.MAX_VALUE, (part, place) -> {
-            BlockPendingException pending = place.shard().requestBlock(place.id(), part.offset());
-            return pending == null ? null : pending.attempt();
-        }));
+        return new PendingBlocks(lacking(
+                query,
+                checks,
+                Integer.MAX_VALUE,
+                (part, place) -> place.shard().requestBlock(place.id(), part.offset())));
     }
 
     /**
@@ -73,6 +77,16 @@ final class PendingBlocks {
         return loads.isEmpty();
     }
 
+    /**
+     * Returns how long a fetch waits for these blocks. A client that requests its partitions in turn gets an early response
+     * if memory is lacking, because it frees that memory only by reading its other partitions.
+     */
+    long waitNanos(boolean hasOtherPartitions) {
+        return hasOtherPartitions && loads.values().stream().allMatch(BlockPendingException::waitsForMemory)
+                ? MEMORY_WAIT_NANOS
+                : BlockPendingException.RETRY_NANOS;
+    }
+
     boolean has(FetchQuery.Part part) {
         return !loads.isEmpty() && loads.containsKey(part);
     }
@@ -80,7 +94,8 @@ final class PendingBlocks {
     /** Calls {@code onEnd} when the first load has ended, unless the watch was closed before. */
     PartitionWatch watch(Runnable onEnd) {
         CompletableFuture<Void> closed = new CompletableFuture<>();
-        List<CompletableFuture<?>> ends = new ArrayList<>(loads.values());
+        List<CompletableFuture<?>> ends = new ArrayList<>();
+        loads.values().forEach(load -> ends.add(load.attempt()));
         ends.add(closed); // its completion removes the callback from the loads
         var unused = CompletableFuture.anyOf(ends.toArray(CompletableFuture<?>[]::new))
                 .thenRun(() -> {

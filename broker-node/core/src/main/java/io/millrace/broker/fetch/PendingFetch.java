@@ -5,7 +5,6 @@ import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.error.FaultException;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.PartitionWatch;
-import io.millrace.replication.extent.BlockPendingException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -23,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * The fetch notifies once that it is readable. That is when about {@code minBytes} are available, a part has an error,
  * or the time is over. <em>Reading</em> reads the records, when the front-end has memory for the answer.
  *
- * <p>Offloaded records count as available once their block is in memory. The fetch waits a second for that, whatever
- * the query's wait is. A part whose block is still being loaded gets no records.
+ * <p>Offloaded records count as available once their block is in memory. The fetch waits up to a second for that,
+ * whatever the query's wait is. A part whose block is still being loaded gets no records.
  *
  * <p>Thread safe; no method blocks. Watches call on apply threads, which only wake the event loop of the connection. If
  * few partitions are active, they are checked and read there, as far as memory has the answer. Everything else runs on
@@ -148,7 +147,8 @@ public final class PendingFetch {
 
     private void requestBlocks() {
         pending = PendingBlocks.request(query.withParts(activeParts()), checks);
-        waitFor(pending.isEmpty() ? query.waitNanos() : BlockPendingException.RETRY_NANOS);
+        boolean hasOtherPartitions = order != null && order.switchTo(query.parts());
+        waitFor(pending.isEmpty() ? query.waitNanos() : pending.waitNanos(hasOtherPartitions));
     }
 
     private void waitFor(long waitNanos) {

@@ -17,6 +17,16 @@ final class ReadOrder {
     @GuardedBy("this")
     private final Deque<FetchQuery.Part> stops = new ArrayDeque<>();
 
+    @GuardedBy("this")
+    private FetchQuery.@Nullable Key previous;
+
+    /** Records a fetch of at least one part, and returns whether it omits the first part of the one recorded before. */
+    synchronized boolean switchTo(List<FetchQuery.Part> parts) {
+        FetchQuery.Key before = previous;
+        previous = parts.get(0).key();
+        return before != null && parts.stream().map(FetchQuery.Part::key).noneMatch(before::equals);
+    }
+
     /** Returns the index of the part to read first. */
     synchronized int first(List<FetchQuery.Part> parts) {
         for (FetchQuery.Part stop : stops) {

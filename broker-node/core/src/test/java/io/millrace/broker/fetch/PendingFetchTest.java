@@ -91,7 +91,12 @@ final class PendingFetchTest {
     private static final int MAX_BYTES = 100_000;
 
     private final AtomicLong bytesRead = new AtomicLong();
-    private final ScheduledExecutorService timers = Executors.newSingleThreadScheduledExecutor();
+    private final AtomicLong lastWaitNanos = new AtomicLong();
+    private final ScheduledExecutorService timers = observed(
+            ScheduledExecutorService.class,
+            Executors.newSingleThreadScheduledExecutor(),
+            "schedule",
+            arguments -> lastWaitNanos.set((long) arguments[1]));
     private final Queue<Runnable> loop = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> readers = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> storage = new ConcurrentLinkedQueue<>();
@@ -341,13 +346,38 @@ final class PendingFetchTest {
                 .containsExactly(0L, 1L);
     }
 
+    @Test
+    void onlyAClientWithOtherPartitionsStopsWaitingForMemoryEarly() {
+        OneBlock block = offloadFirstPartition();
+        block.waitsForMemory.set(true);
+        assertThat(waitMillis(1, 0)).as("the first fetch").isEqualTo(1_000);
+        assertThat(waitMillis(2, 0, 1)).as("more partitions").isEqualTo(1_000);
+        assertThat(waitMillis(3, 0)).as("other partitions").isEqualTo(10);
+
+        block.waitsForMemory.set(false);
+        assertThat(waitMillis(4, 0)).as("a running load").isEqualTo(1_000);
+    }
+
+    /** Returns the timeout that a fetch of these partitions sets. */
+    private long waitMillis(int... partitions) {
+        List<FetchQuery.Part> parts = IntStream.of(partitions)
+                .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
+                .toList();
+        PendingFetch fetch = client.alone(Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED));
+        fetch.start(() -> {});
+        run(readers);
+        fetch.abandon();
+        return TimeUnit.NANOSECONDS.toMillis(lastWaitNanos.getAndSet(0));
+    }
+
     /** Appends a record to the first partition, and offloads it. */
     private OneBlock offloadFirstPartition() {
         append(0, 10);
         try (ShardSnapshot snapshot = join(shard.snapshots().take(1))) {
             Partition partition = Objects.requireNonNull(shard.table().get(new PartitionId(TOPIC, 0)));
             BlockPlan plan = Objects.requireNonNull(BlockPlans.next(snapshot.rows(), partition, 0, Long.MAX_VALUE));
-            OneBlock source = new OneBlock(snapshot.read(plan).get(0).bytes(), new CompletableFuture<>());
+            OneBlock source =
+                    new OneBlock(snapshot.read(plan).get(0).bytes(), new CompletableFuture<>(), new AtomicBoolean());
             var uploaded = plan.at(new PackId(1, 1, 1), 8);
             shard.blockCommands().commit(1, List.of(uploaded));
             assertThat(shard.blockCommands().evict(List.of(uploaded.block()))).isEqualTo(1);
@@ -357,7 +387,8 @@ final class PendingFetchTest {
         }
     }
 
-    private record OneBlock(ByteBuffer content, CompletableFuture<Boolean> load) implements BlockSource {
+    private record OneBlock(ByteBuffer content, CompletableFuture<Boolean> load, AtomicBoolean waitsForMemory)
+            implements BlockSource {
         @Override
         public ByteBuffer bytes(ExtentRow block) {
             if (!load.isDone()) {
@@ -373,7 +404,7 @@ final class PendingFetchTest {
 
         @Override
         public @Nullable BlockPendingException request(ExtentRow block) {
-            return load.isDone() ? null : new BlockPendingException(load, null);
+            return load.isDone() ? null : new BlockPendingException(load, null, waitsForMemory.get());
         }
 
         @Override

@@ -147,7 +147,8 @@ public final class RemoteReadBuffer implements BlockSource {
                 load.ended,
                 load.failure == null && isStalled
                         ? "it has not responded for " + TimeUnit.NANOSECONDS.toSeconds(now - progressAt) + " s"
-                        : load.failure);
+                        : load.failure,
+                load.failure == null && !isStalled && !running.containsKey(block) && running.size() < THREADS);
     }
 
     @Override

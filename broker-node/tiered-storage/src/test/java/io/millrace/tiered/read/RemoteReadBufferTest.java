@@ -65,6 +65,7 @@ final class RemoteReadBufferTest {
         BlockPendingException first = pending(0);
         BlockPendingException second = pending(0);
         assertThat(first.isOutage()).isFalse();
+        assertThat(first.waitsForMemory()).isFalse();
         assertThat(first.attempt()).isNotDone();
 
         runLoads();
@@ -78,6 +79,7 @@ final class RemoteReadBufferTest {
     void aLoadWaitsUntilAReaderHasFinishedWithItsBlock() {
         fill();
         BlockPendingException fifth = pending(CAPACITY);
+        assertThat(fifth.waitsForMemory()).isTrue();
         assertThat(loads).isEmpty();
 
         buffer.release(blocks.get(2));

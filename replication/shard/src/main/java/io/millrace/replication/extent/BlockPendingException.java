@@ -19,13 +19,19 @@ public final class BlockPendingException extends RuntimeException {
 
     private final transient CompletableFuture<?> attempt;
     private final @Nullable String outage;
+    private final boolean waitsForMemory;
 
     /**
      * @param attempt completes when the next attempt to load the block has ended
      * @param outage why the store cannot be read; null: the block is only not loaded yet
      */
     public BlockPendingException(CompletableFuture<?> attempt, @Nullable String outage) {
+        this(attempt, outage, false);
+    }
+
+    public BlockPendingException(CompletableFuture<?> attempt, @Nullable String outage, boolean waitsForMemory) {
         super(outage, null, false, false);
+        this.waitsForMemory = waitsForMemory;
         this.attempt = attempt;
         this.outage = outage;
     }
@@ -38,6 +44,11 @@ public final class BlockPendingException extends RuntimeException {
     /** Whether the store has failed or does not respond. */
     public boolean isOutage() {
         return outage != null;
+    }
+
+    /** Whether the load cannot start until other blocks have been read. */
+    public boolean waitsForMemory() {
+        return waitsForMemory;
     }
 
     /** Returns a future that completes when the next attempt to load the block has ended. There may never be one. */
