@@ -5,14 +5,7 @@
 import assert from 'node:assert/strict';
 import { act, base64, buttonIn, call, go, inspect, inspectAll, onPage, row, withBrowser } from './support.js';
 
-async function callSource(method, request) {
-  const response = await fetch(`${process.argv[4]}/api/millrace.v1.${method.replace('.', 'Service/')}`, {
-    method: 'POST',
-    headers: { 'Content-Type': 'application/json' },
-    body: JSON.stringify(request),
-  });
-  assert.ok(response.ok, await response.text());
-}
+const callSource = (method, request) => call(method, request, {}, process.argv[4]);
 
 async function createLink(page) {
   for (const name of ['orders', 'payments', 'refunds']) {

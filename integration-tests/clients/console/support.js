@@ -30,9 +30,9 @@ export async function until(what, attempt) {
   }
 }
 
-export const call = (method, request = {}, headers = {}) =>
+export const call = (method, request = {}, headers = {}, url = base) =>
   until(method, async () => {
-    const response = await fetch(`${base}/api/millrace.v1.${method.replace('.', 'Service/')}`, {
+    const response = await fetch(`${url}/api/millrace.v1.${method.replace('.', 'Service/')}`, {
       method: 'POST',
       headers: { 'Content-Type': 'application/json', Connection: 'close', ...(token && { Authorization: `Bearer ${token}` }), ...headers },
       body: JSON.stringify(request),

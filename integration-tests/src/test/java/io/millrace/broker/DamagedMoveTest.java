@@ -1,8 +1,8 @@
 package io.millrace.broker;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.FirstSegment;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.testing.DiskUse;
 import io.millrace.testing.FullStage;
@@ -15,7 +15,6 @@ import io.millrace.v1.TrimTopicRequest;
 import io.millrace.v1.VerifyReplicasRequest;
 import io.millrace.v1.VerifyReplicasResponse;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -57,25 +56,12 @@ final class DamagedMoveTest {
 
     private static void damage(TestCluster cluster, int... brokers) throws IOException {
         for (int broker : brokers) {
-            Path file = firstSegment(cluster, broker);
+            FirstSegment segment = FirstSegment.of(cluster, broker);
             await("broker " + broker + " has written the records")
                     .ignoreExceptions()
-                    .until(() -> Files.readString(file, ISO_8859_1).contains(VALUES.get(2)));
-            damage(cluster, broker, VALUES.get(1));
+                    .until(() -> segment.contains(VALUES.get(2)));
+            segment.corrupt(VALUES.get(1));
         }
-    }
-
-    /** Changes one byte of a text in the first segment file of shard 1. */
-    static void damage(TestCluster cluster, int broker, String text) throws IOException {
-        Path file = firstSegment(cluster, broker);
-        try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-            open.seek(Files.readString(file, ISO_8859_1).indexOf(text));
-            open.write('!');
-        }
-    }
-
-    private static Path firstSegment(TestCluster cluster, int broker) {
-        return cluster.directory(broker).resolve("shards/1/log/0000000000.seg");
     }
 
     private static boolean hasSegments(TestCluster cluster, int broker) {

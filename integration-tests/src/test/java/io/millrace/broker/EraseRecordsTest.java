@@ -7,6 +7,7 @@ import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
+import io.millrace.broker.fixture.FirstSegment;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.FullStage;
@@ -218,9 +219,9 @@ final class EraseRecordsTest {
             // Running brokers would read the records from their memory.
             cluster.stopAll();
             for (int broker : List.of(1, 2, 3)) {
-                DamagedMoveTest.damage(cluster, broker, "lost value");
+                FirstSegment.of(cluster, broker).corrupt("lost value");
             }
-            DamagedMoveTest.damage(cluster, 3, "repaired value");
+            FirstSegment.of(cluster, 3).corrupt("repaired value");
             cluster.startAll();
             PreferredLeaders.elect(cluster);
 
