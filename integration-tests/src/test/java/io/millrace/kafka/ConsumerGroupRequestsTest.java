@@ -12,6 +12,7 @@ import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -197,10 +198,12 @@ class ConsumerGroupRequestsTest {
                 .setTopicPartitions(List.of());
 
         assertThat(partitions(send(ack))).containsExactly(0, 1, 2);
+        assertThat(partitions(send(joining("late", "a").setMemberEpoch(member.generation()))))
+                .containsExactly(0, 1, 2);
         assertThat(partitions(send(joining("late", "b")))).isEmpty();
 
         // A member that never takes its partitions does not block the group.
-        assertThat(partitions(send(ack))).containsExactly(0, 1);
+        await().atMost(Duration.ofSeconds(30)).until(() -> partitions(send(ack)), List.of(0, 1)::equals);
         assertThat(partitions(send(joining("late", "b")))).containsExactly(2);
     }
 

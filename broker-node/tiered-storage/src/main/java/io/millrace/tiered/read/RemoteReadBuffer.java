@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Loads offloaded blocks for all shards of a broker, each by one ranged GET. Loads start in the order of their requests,
- * when {@link LoadedBlocks} has memory. There is no timer: a reader that waits repeats its request every second. Thread
- * safe; no method blocks.
+ * when {@link LoadedBlocks} has memory. There is no timer: a reader that waits repeats its request at least every second.
+ * Thread safe; no method blocks.
  */
 public final class RemoteReadBuffer implements BlockSource {
     /** Maximum number of loads at the same time, each of which blocks a thread. */

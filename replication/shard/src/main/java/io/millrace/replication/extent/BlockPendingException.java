@@ -46,7 +46,7 @@ public final class BlockPendingException extends RuntimeException {
         return outage != null;
     }
 
-    /** Whether the load cannot start until other blocks have been read. */
+    /** Whether the load cannot start until other blocks have been read, or their reservations expire. */
     public boolean waitsForMemory() {
         return waitsForMemory;
     }

@@ -19,6 +19,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -38,6 +39,9 @@ public final class ConsumerGroup implements KafkaGroup {
 
     /** The heartbeat interval of a member that waits for a target or for a partition. */
     private static final int WAITING_HEARTBEAT_MILLIS = 200;
+
+    /** The maximum time for which late acks delay a release, in case the member never takes its partitions. */
+    private static final long LATE_ACK_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final int maxMembers;
     private final ConsumerRoster members = new ConsumerRoster();
@@ -238,13 +242,15 @@ public final class ConsumerGroup implements KafkaGroup {
         OwnedPartitions before = entry.member().holding();
         // A member would not report the release of a partition that it has never received.
         boolean repeatsResponse = beat.epoch() != before.epoch() && beat.owned() == null;
-        if (!entry.hasSentLateAck && isLateAck(entry, beat)) {
-            entry.hasSentLateAck = true;
-            repeatsResponse = true;
+        if (isLateAck(entry, beat)) {
+            entry.lateAckDeadline = Math.min(entry.lateAckDeadline, now + LATE_ACK_NANOS);
+            repeatsResponse = now < entry.lateAckDeadline;
         }
         OwnedPartitions after = repeatsResponse ? before : reconcile(entry, beat.epoch(), beat::mayOwn, now);
         boolean isChanged = !after.assigned().equals(before.assigned());
-        entry.hasSentLateAck &= !isChanged;
+        if (isChanged) {
+            entry.lateAckDeadline = ConsumerRoster.NEVER;
+        }
         if (isChanged || beat.owned() != null) {
             entry.isAcknowledged = beat.lists(after.assigned().keySet());
         }

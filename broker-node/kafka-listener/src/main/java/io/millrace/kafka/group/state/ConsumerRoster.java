@@ -29,8 +29,8 @@ final class ConsumerRoster {
         /** Whether the member has listed exactly its assigned partitions. Until then, each response repeats them. */
         boolean isAcknowledged;
 
-        /** Whether a list of partitions was ignored since the last assignment, because it answered an earlier one. */
-        boolean hasSentLateAck;
+        /** Until this time, a list of partitions is ignored if it may acknowledge an earlier assignment. */
+        long lateAckDeadline = NEVER;
 
         /** When the member is removed, unless it has released partitions, or has joined or synced if it is classic. */
         long deadline = NEVER;
