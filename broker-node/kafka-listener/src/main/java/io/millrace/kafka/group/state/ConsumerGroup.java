@@ -242,7 +242,7 @@ public final class ConsumerGroup implements KafkaGroup {
         OwnedPartitions before = entry.member().holding();
         // A member would not report the release of a partition that it has never received.
         boolean repeatsResponse = beat.epoch() != before.epoch() && beat.owned() == null;
-        if (isLateAck(entry, beat)) {
+        if (!isShare && members.isLateAck(entry, beat)) {
             entry.lateAckDeadline = Math.min(entry.lateAckDeadline, now + LATE_ACK_NANOS);
             repeatsResponse = now < entry.lateAckDeadline;
         }
@@ -270,29 +270,6 @@ public final class ConsumerGroup implements KafkaGroup {
     @Override
     public short heartbeat(String id, String instance, int ofGeneration, long now) {
         return classic().heartbeat(id, instance, ofGeneration, now);
-    }
-
-    /**
-     * Whether a heartbeat omits a partition that its member may be about to take, and that another member waits for. A
-     * client acknowledges one assignment, and then applies the next one that it has already received.
-     */
-    private boolean isLateAck(Entry entry, ConsumerHeartbeat beat) {
-        OwnedPartitions holding = entry.member().holding();
-        if (isShare
-                || beat.epoch() == ConsumerHeartbeat.JOIN
-                || entry.isAcknowledged
-                || !holding.revoking().isEmpty()) {
-            return false;
-        }
-        Set<NamedPartition> omitted = Sets.difference(
-                        holding.assigned().keySet(), entry.member().wanted())
-                .stream()
-                .filter(one -> !beat.mayOwn(one))
-                .collect(Collectors.toSet());
-        return !omitted.isEmpty()
-                && members.all().stream()
-                        .flatMap(one -> one.member().wanted().stream())
-                        .anyMatch(omitted::contains);
     }
 
     private void depart(Entry entry, boolean willReturn, long now) {

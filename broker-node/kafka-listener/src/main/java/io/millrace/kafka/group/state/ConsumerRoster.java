@@ -1,5 +1,6 @@
 package io.millrace.kafka.group.state;
 
+import com.google.common.collect.Sets;
 import io.millrace.kafka.fault.KafkaError;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -8,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The members of a {@link ConsumerGroup}, with their timeouts and the partitions that they hold. */
@@ -96,6 +98,28 @@ final class ConsumerRoster {
             return KafkaError.UNKNOWN_MEMBER_ID;
         }
         return found.member.id().equals(id) ? KafkaError.NONE : KafkaError.FENCED_INSTANCE_ID;
+    }
+
+    /**
+     * Whether a heartbeat omits a partition that its member may be about to take, and that another member waits for. A
+     * client acknowledges one assignment, and then applies the next one that it has already received.
+     */
+    boolean isLateAck(Entry entry, ConsumerHeartbeat beat) {
+        OwnedPartitions holding = entry.member().holding();
+        if (beat.epoch() == ConsumerHeartbeat.JOIN
+                || entry.isAcknowledged
+                || !holding.revoking().isEmpty()) {
+            return false;
+        }
+        Set<NamedPartition> omitted = Sets.difference(
+                        holding.assigned().keySet(), entry.member().wanted())
+                .stream()
+                .filter(one -> !beat.mayOwn(one))
+                .collect(Collectors.toSet());
+        return !omitted.isEmpty()
+                && byId.values().stream()
+                        .flatMap(one -> one.member().wanted().stream())
+                        .anyMatch(omitted::contains);
     }
 
     Entry add(ConsumerMember member, long now) {
