@@ -111,8 +111,8 @@ final class TopicEraseCommand extends ListingCommand {
             print(receipt);
         }
         if (key != null && keyFormat.isText() && receipt.records() == 0) {
-            printError("millrace: no record has this text as its key, which is expected if you repeat an erasure;"
-                    + " for an integer key, or one with a schema, use --key-format");
+            printError("millrace: no records match this key; they may already have been erased."
+                    + " For an integer key, or one with a schema, use --key-format.");
         }
         ErasureReceipt.Backups backups = receipt.backups();
         return receipt.isComplete() && (backups == null || backups.keptBy().isEmpty())

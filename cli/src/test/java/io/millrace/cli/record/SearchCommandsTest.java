@@ -92,7 +92,7 @@ final class SearchCommandsTest {
         assertThat(run(0, "topic erase TOPIC --key=-2 --yes").err()).contains("--key-format");
         assertThat(run(0, "topic erase TOPIC --key=-2 --key-format int --yes").out())
                 .contains("erased 1 record ");
-        assertThat(run(0, "topic erase TOPIC --key=-2 --yes").err()).contains("expected if you repeat an erasure");
+        assertThat(run(0, "topic erase TOPIC --key=-2 --yes").err()).contains("may already have been erased");
     }
 
     @Test
