@@ -44,6 +44,7 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -160,9 +161,7 @@ abstract class FetchFixture {
     /** Waits for records of the first partition, and reads them, as a front-end does. */
     CompletableFuture<FetchResult> fetch(long offset, FetchQuery.@Nullable Fence fence) {
         FetchQuery.Part part = new FetchQuery.Part(null, "t", 0, offset, MAX_BYTES, fence);
-        PendingFetch session = client.alone(
-                Caller.BROKER,
-                new FetchQuery(List.of(part), 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED));
+        PendingFetch session = client.alone(Caller.BROKER, waiting(List.of(part), 1));
         return started(session);
     }
 
@@ -173,6 +172,19 @@ abstract class FetchFixture {
         assertThat(bytesRead).hasValue(0);
         run(readers);
         return result;
+    }
+
+    static FetchQuery.Part part(int number, long offset) {
+        return new FetchQuery.Part(null, "t", number, offset, MAX_BYTES, null);
+    }
+
+    static List<FetchQuery.Part> parts(int count) {
+        return new ArrayList<>(
+                IntStream.range(0, count).mapToObj(number -> part(number, 0)).toList());
+    }
+
+    static FetchQuery waiting(List<FetchQuery.Part> parts, int minBytes) {
+        return new FetchQuery(parts, minBytes, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED);
     }
 
     static void run(Queue<Runnable> tasks) {

@@ -6,7 +6,6 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Lane;
 import io.millrace.error.ErrorCode;
-import io.millrace.replication.Isolation;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import java.nio.file.Path;
@@ -18,7 +17,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -160,19 +158,6 @@ final class IncrementalFetchTest extends FetchFixture {
 
     private PendingFetch update(FetchQuery changes) {
         return Objects.requireNonNull(client.update(Caller.BROKER, changes, List.of()));
-    }
-
-    private static FetchQuery.Part part(int number, long offset) {
-        return new FetchQuery.Part(null, "t", number, offset, MAX_BYTES, null);
-    }
-
-    private static List<FetchQuery.Part> parts(int count) {
-        return new ArrayList<>(
-                IntStream.range(0, count).mapToObj(number -> part(number, 0)).toList());
-    }
-
-    private static FetchQuery waiting(List<FetchQuery.Part> parts, int minBytes) {
-        return new FetchQuery(parts, minBytes, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED);
     }
 
     private static FetchQuery now(List<FetchQuery.Part> parts) {

@@ -60,11 +60,8 @@ final class OffloadedFetchTest extends FetchFixture {
     void aBlockThatIsNotLoadedDelaysNoOtherPart() {
         offloadFirstPartition();
         append(1, 10);
-        List<FetchQuery.Part> parts = IntStream.range(0, 2)
-                .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
-                .toList();
-        PendingFetch session = client.alone(
-                Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED));
+        List<FetchQuery.Part> parts = parts(2);
+        PendingFetch session = client.alone(Caller.BROKER, waiting(parts, 1));
         CompletableFuture<FetchResult> result = started(session);
 
         run(readers);
@@ -89,9 +86,8 @@ final class OffloadedFetchTest extends FetchFixture {
 
     /** Returns the timeout that a fetch of these partitions sets. */
     private long waitMillis(int... partitions) {
-        List<FetchQuery.Part> parts = IntStream.of(partitions)
-                .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
-                .toList();
+        List<FetchQuery.Part> parts =
+                IntStream.of(partitions).mapToObj(number -> part(number, 0)).toList();
         PendingFetch fetch = client.alone(Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED));
         fetch.start(() -> {});
         run(readers);

@@ -18,7 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,12 +47,8 @@ final class PendingFetchTest extends FetchFixture {
         ClientFetches disconnected = new ClientFetches(fetches, admission, task -> {
             throw new RejectedExecutionException("event executor terminated");
         });
-        FetchQuery.Part part = new FetchQuery.Part(null, "t", 0, 0, MAX_BYTES, null);
-        disconnected
-                .alone(
-                        Caller.BROKER,
-                        new FetchQuery(List.of(part), 1, MAX_BYTES, TimeUnit.HOURS.toNanos(1), Isolation.COMMITTED))
-                .start(() -> {});
+        FetchQuery.Part part = part(0, 0);
+        disconnected.alone(Caller.BROKER, waiting(List.of(part), 1)).start(() -> {});
         assertThat(fetches.waiting()).isOne();
 
         append(0, 10);
@@ -174,9 +169,7 @@ final class PendingFetchTest extends FetchFixture {
         for (int number = 0; number < PARTITIONS; number++) {
             append(number, VALUE_BYTES);
         }
-        List<FetchQuery.Part> parts = IntStream.range(0, PARTITIONS)
-                .mapToObj(number -> new FetchQuery.Part(null, "t", number, 0, MAX_BYTES, null))
-                .toList();
+        List<FetchQuery.Part> parts = parts(PARTITIONS);
         PendingFetch session = client.alone(Caller.BROKER, new FetchQuery(parts, 1, MAX_BYTES, 0, Isolation.COMMITTED));
 
         List<FetchAnswer> answers = join(onReader(
