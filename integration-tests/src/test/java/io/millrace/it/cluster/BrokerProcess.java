@@ -76,6 +76,10 @@ final class BrokerProcess {
     }
 
     Path log() {
+        return log(directory);
+    }
+
+    static Path log(Path directory) {
         return directory.resolve("broker.log");
     }
 

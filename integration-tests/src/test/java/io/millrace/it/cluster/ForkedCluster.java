@@ -324,12 +324,18 @@ public final class ForkedCluster implements AutoCloseable {
         return process(id).isAlive();
     }
 
+    /** Returns whether a broker is running and has completed its startup. */
+    public boolean hasStarted(int id) {
+        return process(id).isReady();
+    }
+
     public Path data(int id) {
         return process(id).data();
     }
 
+    /** Returns the path of a broker's log, even if the broker has not joined yet. */
     public Path log(int id) {
-        return process(id).log();
+        return BrokerProcess.log(home(id));
     }
 
     /** What a broker said last. */

@@ -8,7 +8,7 @@ import io.millrace.it.faults.testbed.Waits;
 import io.millrace.testing.DiskUse;
 import java.io.UncheckedIOException;
 
-/** Without clients, no buffer memory stays reserved. The data directories do not grow from round to round. */
+/** Without clients, no buffer memory stays reserved. No data directory exceeds 1 GiB. */
 public record NoLeaks() implements Check {
     private static final long MAX_DISK_BYTES = 1L << 30;
 

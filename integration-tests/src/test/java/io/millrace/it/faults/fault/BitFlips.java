@@ -2,6 +2,7 @@ package io.millrace.it.faults.fault;
 
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.Rot;
+import io.millrace.it.faults.testbed.LoggedErrors;
 import io.millrace.testing.DiskUse;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,20 +10,27 @@ import java.nio.file.Path;
 
 /** Flips three bits in one kind of a broker's files, while the broker runs or is stopped. */
 public record BitFlips(Rot files, boolean stopped) implements Fault {
+    private static final String DAMAGED_BATCH = "cannot be read from file";
+
     @Override
     public Repair inject(Target target) throws IOException {
         ForkedCluster cluster = target.cluster();
         int broker = target.unreliableDisk();
-        // A copy of the shard can bring a damaged batch to any broker, but that quarantines no replica there.
-        target.expectErrors("cannot be read from file");
-        target.round().testbed().errors().expectIn(cluster.log(broker), "is quarantined", "Quarantined shard");
+        LoggedErrors errors = target.round().testbed().errors();
+        errors.expectIn(cluster.log(broker), DAMAGED_BATCH, "is quarantined", "Quarantined shard");
+        if (files == Rot.SEGMENTS) {
+            // A copy of the shard can bring a damaged batch to any broker, but that quarantines no replica there.
+            for (int other = 1; other <= cluster.capacity(); other++) {
+                errors.expectIn(cluster.log(other), DAMAGED_BATCH);
+            }
+        }
         if (files == Rot.INDEX) {
             // Whatever reads a corrupt table fails, until the replica is quarantined.
-            target.round().testbed().errors().expectIn(cluster.log(broker), "block checksum mismatch");
+            errors.expectIn(cluster.log(broker), "block checksum mismatch");
         }
         if (files == Rot.RAFT_LOG) {
             // Ratis logs a corrupt header of an applied segment itself, before the replica is quarantined.
-            target.round().testbed().errors().expectIn(cluster.log(broker), "InputStream - Failed to initialize");
+            errors.expectIn(cluster.log(broker), "InputStream - Failed to initialize");
         }
         // The damage may cost a replica, which only a shard without other missing replicas can afford.
         cluster.awaitWhole();

@@ -16,7 +16,8 @@ import java.util.stream.IntStream;
 
 /** Finds the errors in brokers' logs that no injected fault explains. Used by the test's thread. */
 public final class LoggedErrors {
-    private static final Pattern ERROR = Pattern.compile("^\\S+ ERROR |^Exception in thread|OutOfMemoryError");
+    private static final Pattern ERROR = Pattern.compile(
+            "^\\S+ ERROR |^Exception in thread|OutOfMemoryError|^Out of memory:|^# A fatal error has been detected");
     private static final Pattern EXCEPTION = Pattern.compile("[a-z][\\w.$]+(Exception|Error)");
 
     private final Set<String> expectedTexts = new HashSet<>();

@@ -134,6 +134,7 @@ public final class AmqpQueue extends Activity {
         List<Flight> stored = Records.readAll(testbed.client(), topic()).stream()
                 .map(record -> Flight.parse(requireNonNull(record.value())))
                 .toList();
+        Records.assertNone("confirmed messages that are not stored", Sets.difference(confirmed, Set.copyOf(stored)));
         Records.assertSame("messages that were stored twice", stored, Set.copyOf(stored));
         Records.assertNone("repeated deliveries that were not marked as redelivered", unmarked);
         assertThat(repeats).as("repeated deliveries").hasValueLessThanOrEqualTo(CONSUMERS * round.disruptions(topic()));
