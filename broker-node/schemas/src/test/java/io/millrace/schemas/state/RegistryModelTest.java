@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.Seeds;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -20,6 +21,7 @@ final class RegistryModelTest {
     private int highestId;
 
     @Seeds(20)
+    @AlsoNightly
     void idsAndVersionsSurviveDeletionsAndCompaction(long seed) {
         Random random = new Random(seed);
         log.change(changes -> changes.setCompatibility(null, Compatibility.NONE));
