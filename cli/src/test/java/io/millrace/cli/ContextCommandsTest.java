@@ -5,12 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.cli.command.ConnectionOptions;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Terminal;
+import io.millrace.cli.context.Context;
+import io.millrace.cli.context.ContextFile;
+import io.millrace.client.TlsConfig;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ContextCommandsTest {
     private final FakeTerminal fake = new FakeTerminal();
@@ -89,5 +95,45 @@ class ContextCommandsTest {
         Files.writeString(file, "a=\\u12x");
         assertThat(run("topic", "list")).isEqualTo(ExitCode.FAILURE.number());
         assertThat(fake.err()).contains(file.toString(), "fix or delete the file");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"certs", "my certs", "certs\\users", "certs\\new"})
+    void aContextKeepsItsTlsSettings(String folder) throws IOException {
+        Path ca = home.resolve(folder).resolve("ca.pem");
+        Path certificate = ca.resolveSibling("user.pem");
+        Path key = ca.resolveSibling("user.key");
+
+        assertThat(run(
+                        "context",
+                        "set",
+                        "private",
+                        "-b",
+                        "a:7070",
+                        "--ca=" + ca,
+                        "--cert=" + certificate,
+                        "--cert-key=" + key,
+                        "--server-name=millrace"))
+                .isZero();
+        assertThat(run("context", "set", "public", "-b", "b:7070", "--tls"))
+                .as(fake.err())
+                .isZero();
+
+        assertThat(new ContextFile(home.resolve(".config/millrace"))
+                        .read()
+                        .byName()
+                        .values())
+                .extracting(Context::tls)
+                .containsExactly(new TlsConfig(ca, certificate, key, "millrace"), TlsConfig.standard());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"--tls --cert=user.pem", "--tls --cert-key=user.key", "--cert=user.pem --cert-key=user.key"})
+    void refusesIncompleteCertificateOptions(String options) {
+        assertThat(run(("context set private -b a:7070 " + options).split(" ", -1)))
+                .isEqualTo(ExitCode.USAGE.number());
+        assertThat(fake.err()).contains("must be used together");
+        assertThat(home).isEmptyDirectory();
     }
 }

@@ -120,7 +120,8 @@ public record ContextFile(Path folder) {
         });
         Files.createDirectories(folder);
         Path half = Files.createTempFile(folder, "contexts", ".new");
-        Files.writeString(half, text, StandardCharsets.UTF_8);
+        // A path can contain backslashes, which start escape sequences in a properties file.
+        Files.writeString(half, text.toString().replace("\\", "\\\\"), StandardCharsets.UTF_8);
         Files.move(half, folder.resolve(NAME), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 }

@@ -54,11 +54,13 @@ public final class AdminToken {
                 Files.createFile(
                         next, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
             }
+            String text = "address=" + address + "\ntoken=" + token.reveal() + "\n"
+                    + (authorities == null ? "" : "authorities=" + authorities.toAbsolutePath() + "\n")
+                    + (serverName.isEmpty() ? "" : "server-name=" + serverName + "\n");
+            // A path can contain backslashes, which start escape sequences in a properties file.
             Files.writeString(
                     next,
-                    "address=" + address + "\ntoken=" + token.reveal() + "\n"
-                            + (authorities == null ? "" : "authorities=" + authorities.toAbsolutePath() + "\n")
-                            + (serverName.isEmpty() ? "" : "server-name=" + serverName + "\n"),
+                    text.replace("\\", "\\\\"),
                     StandardCharsets.UTF_8,
                     StandardOpenOption.CREATE,
                     StandardOpenOption.WRITE);
