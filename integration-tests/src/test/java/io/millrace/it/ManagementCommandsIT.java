@@ -17,9 +17,8 @@ import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.ExchangeMessage;
 import io.millrace.management.MessageRequest;
 import io.millrace.management.QueueDefinition;
-import io.millrace.testing.Nightly;
+import io.millrace.testing.FullStage;
 import io.millrace.testing.Prerequisites;
-import io.millrace.testing.Sampled;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -41,8 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Exchanges, AMQP queues, definitions and connections, from the CLI through the Java client to a broker. */
-@Nightly
-@Sampled
+@FullStage
 @Timeout(120)
 final class ManagementCommandsIT {
     @TempDir

@@ -12,7 +12,6 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.Schemas;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.testing.FullStage;
-import io.millrace.testing.Nightly;
 import io.millrace.v1.ListSubjectsRequest;
 import io.millrace.v1.SchemaServiceGrpc;
 import java.io.IOException;
@@ -64,7 +63,6 @@ final class SchemaCommandsTest {
     }
 
     @Test
-    @Nightly
     void checksShowsAndDeletesVersions() {
         String incompatible = ORDER.replace("\"int\"", "\"boolean\"");
         assertThat(run(5, "schema check orders-value -", incompatible)).contains("incompatible", "count");
@@ -90,6 +88,14 @@ final class SchemaCommandsTest {
         run(0, "schema delete orders-value --permanent --yes");
         run(6, "schema show --id 1");
         run(6, PRODUCE, TEA);
+    }
+
+    @Test
+    void printsADecodedStringWithoutItsQuotes() {
+        run(0, "schema register names - --type avro", "{\"type\":\"string\"}");
+        run(0, "produce orders --schema names", "\"Ada\"");
+
+        assertThat(run(0, "consume orders --from start --decode --quiet")).isEqualTo("Ada\n");
     }
 
     @Test

@@ -8,11 +8,14 @@ import io.millrace.broker.fixture.TestBroker;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.CliTool.Run;
 import io.millrace.testing.FullStage;
+import io.millrace.tls.Identity;
+import io.millrace.tls.Pem;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.HexFormat;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -38,7 +41,7 @@ final class SecuredCommandsIT {
 
     @BeforeAll
     static void start() throws IOException {
-        secured = new SecuredBroker(directory);
+        secured = new SecuredBroker(directory, "tls.client-authorities=tls/ca.pem");
     }
 
     @AfterAll
@@ -123,6 +126,25 @@ final class SecuredCommandsIT {
         ok(asAdministrator(
                 "token", "revoke", secured.access().tokens("fay").get(0).id()));
         assertFails(asUser("whoami", "--token-file", token), "Authentication failed");
+    }
+
+    @Test
+    void revokesTheOlderCertificatesOfAUserAndThenAll() throws Exception {
+        secured.certifiedUser("gus", false);
+        Identity older = secured.certificates.user("gus", Instant.now().minusSeconds(60));
+        Identity newer = secured.certificates.user("gus", Instant.now());
+        assertThat(ok(whoami(older)).lines()).containsExactly("gus");
+
+        ok(asAdministrator("cert", "revoke", "--user", "gus", "--keep", file(Pem.text(newer.certificate()))));
+        assertFails(whoami(older), "Authentication failed");
+        assertThat(ok(whoami(newer)).lines()).containsExactly("gus");
+
+        ok(asAdministrator("cert", "revoke", "--user", "gus"));
+        assertFails(whoami(newer), "Authentication failed");
+    }
+
+    private Run whoami(Identity user) throws Exception {
+        return asUser("whoami", "--cert", file(Pem.text(user.certificate())), "--cert-key", file(Pem.text(user.key())));
     }
 
     @Test

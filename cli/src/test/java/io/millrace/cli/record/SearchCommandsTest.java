@@ -9,10 +9,10 @@ import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.SearchProgress;
 import io.millrace.testing.FullStage;
-import io.millrace.testing.Nightly;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -86,7 +86,6 @@ final class SearchCommandsTest {
     }
 
     @Test
-    @Nightly
     void erasesABinaryKey() {
         send(ByteBuffer.allocate(4).putInt(-2).array(), "int");
         assertThat(run(0, "topic erase TOPIC --key=-2 --yes").err()).contains("--key-format");
@@ -108,6 +107,19 @@ final class SearchCommandsTest {
         }
         assertThat(run(0, "tail TOPIC --from start --max 2").out())
                 .contains(" k {\"a\":1}\n", "\\x02 (Schema 458752 not found");
+    }
+
+    @Test
+    void warnsOfOnlyTheFirstTenValuesThatAreNotDecoded() {
+        send(new byte[] {'k'}, Collections.nCopies(12, "\0\0\7\0\0\2").toArray(String[]::new));
+
+        FakeTerminal decoded = run(0, "consume TOPIC --from start --decode");
+
+        assertThat(decoded.out()).hasLineCount(12);
+        assertThat(decoded.err())
+                .contains("at offset 9 ")
+                .doesNotContain("at offset 10 ")
+                .containsOnlyOnce("without a warning");
     }
 
     @Test

@@ -15,8 +15,7 @@ import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import io.millrace.client.Transformation;
 import io.millrace.it.cluster.CliTool;
-import io.millrace.testing.Nightly;
-import io.millrace.testing.Sampled;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,8 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands that move, colocate and exclude topics, from the CLI to a broker with two shards. */
-@Nightly
-@Sampled
+@FullStage
 @Timeout(180)
 final class BalanceCommandsIT {
     private static final Duration LONG = Duration.ofSeconds(60);

@@ -6,8 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.it.cluster.CliTool;
-import io.millrace.testing.Nightly;
-import io.millrace.testing.Sampled;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,8 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The mirror commands and the metrics of a link, with a second broker as the source. */
-@Nightly
-@Sampled
+@FullStage
 @Timeout(480)
 class MirrorCommandsTest {
     private static final Pattern METRIC = Pattern.compile("millrace_mirror_\\w+");

@@ -22,8 +22,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.it.quota.Tenants.Tenant;
 import io.millrace.it.quota.Traffic.Flow;
 import io.millrace.management.ExchangeMessage;
-import io.millrace.testing.Nightly;
-import io.millrace.testing.Sampled;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -45,8 +44,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each protocol obeys the quotas. No assertion depends on the machine's speed. */
-@Nightly
-@Sampled
+@FullStage
 @Timeout(600)
 final class QuotasIT {
     private static final int BROKERS = 3;
