@@ -122,7 +122,8 @@ public final class SubscriptionBuilder {
 
     /**
      * Sets the maximum number of records per partition that are blocked by parked keys ({@code max.parked}). At this
-     * limit the partition is paused until some keys are resumed. Default: 100,000.
+     * limit the partition is paused until some keys are resumed. Records that were already fetched can exceed it.
+     * Default: 100,000.
      */
     public SubscriptionBuilder maxParked(int records) {
         this.maxParked = Settings.intWithin("max.parked", records, 1, 1 << 20);

@@ -59,6 +59,36 @@ class AtomicWriteTest {
     }
 
     @Test
+    void sendsTheTimestampAndDistinguishesEmptyFromNullHeaders() {
+        try (FakeBroker broker = broker();
+                MillraceClient client = Millrace.connect(broker.address())) {
+            List<Header> headers = List.of(Header.of("empty", ""), new Header("null", null));
+
+            client.newAtomicWrite()
+                    .ifEndsAt(ACCOUNT, 0)
+                    .add(record("a").atTime(42).withHeaders(headers))
+                    .send();
+
+            var sent = broker.published.get(0).getRecords(0);
+            assertThat(sent.getTimestampMillis()).isEqualTo(42);
+            assertThat(sent.getHeadersList()).map(header -> header.hasValue()).containsExactly(true, false);
+        }
+    }
+
+    @Test
+    void refusesANegativeOffsetAndTheOffsetsOfASecondConsumer() {
+        try (FakeBroker broker = broker();
+                MillraceClient client = Millrace.connect(broker.address());
+                Consumer first = client.newConsumer();
+                Consumer second = client.newConsumer()) {
+            AtomicWrite write = client.newAtomicWrite().commit(first, List.of()).commit(first, List.of());
+
+            assertThatThrownBy(() -> write.commit(second, List.of())).hasMessageContaining("only one consumer");
+            assertThatThrownBy(() -> write.ifEndsAt(ACCOUNT, -1)).hasMessageContaining("0 or more");
+        }
+    }
+
+    @Test
     void saysWhereThePartitionEnds() {
         try (FakeBroker broker = broker();
                 MillraceClient client = Millrace.connect(broker.address())) {

@@ -15,12 +15,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -167,6 +169,40 @@ class SubscriptionTest {
             await().until(() -> handled.size() == 19);
         }
         assertThat(lag()).isZero();
+    }
+
+    @Test
+    void resumesAPartitionThatHadTooManyParkedRecords() {
+        produce(1, 500);
+        Queue<Integer> handled = new ConcurrentLinkedQueue<>();
+        try (Subscription subscription = subscribe()
+                .maxInFlight(20)
+                .maxParked(50)
+                .handle(record -> {
+                    if (value(record) == 0) {
+                        throw new PoisonException("never");
+                    }
+                    handled.add(value(record));
+                })) {
+            await().until(() -> subscription.parked().stream().anyMatch(each -> each.waiting() >= 49));
+
+            subscription.parked().forEach(subscription::skip);
+            await().until(() -> handled.contains(499));
+        }
+        assertThat(handled)
+                .containsExactlyElementsOf(IntStream.range(1, 500).boxed().toList());
+    }
+
+    @Test
+    void aHandlerCanCloseItsSubscription() throws InterruptedException {
+        produce(1, 5);
+        CompletableFuture<Subscription> own = new CompletableFuture<>();
+        try (Subscription subscription = subscribe().handle(record -> own.get().close())) {
+            own.complete(subscription);
+
+            assertThat(subscription.await(Duration.ofSeconds(20))).isTrue();
+        }
+        assertThat(lag()).isEqualTo(4);
     }
 
     @Test

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.List;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterAll;
@@ -145,6 +146,52 @@ final class SecuredCommandsIT {
 
     private Run whoami(Identity user) throws Exception {
         return asUser("whoami", "--cert", file(Pem.text(user.certificate())), "--cert-key", file(Pem.text(user.key())));
+    }
+
+    @Test
+    void explainsPermissionsAsAUserChanges() throws IOException {
+        String token = file(secured.user("hal"));
+        String[] why = {"why", "hal", "read", "topic", "invoices"};
+        ok(asAdministrator("allow", "role:billing", "read", "topic", "invoices"));
+
+        ok(asAdministrator("user", "alter", "hal", "--add-role", "billing"));
+        assertThat(ok(asUser(TestBroker.concat(why, "--token-file", token))).out())
+                .contains("allowed by", "billing");
+
+        ok(asAdministrator("user", "alter", "hal", "--remove-role", "billing"));
+        assertFails(asAdministrator(why), "no rule allows it");
+
+        ok(asAdministrator("user", "alter", "hal", "--admin=true"));
+        assertThat(ok(asAdministrator(why)).out()).contains("hal is an administrator");
+
+        ok(asAdministrator("user", "alter", "hal", "--disabled=true"));
+        assertThat(ok(asAdministrator("user", "list")).out()).containsPattern("hal +password .disabled. +yes");
+        assertFails(asUser("whoami", "--token-file", token), "Authentication failed");
+    }
+
+    @Test
+    void usersCannotChangeTheirOwnPrivileges() throws IOException {
+        String token = file(secured.user("ida"));
+
+        assertThat(List.of(
+                        "--admin=true",
+                        "--add-role=billing",
+                        "--remove-role=guest",
+                        "--disabled=false",
+                        "--move-to=default"))
+                .allSatisfy(change ->
+                        assertFails(asUser("user", "alter", "ida", change, "--token-file", token), "NOT_AUTHORIZED"));
+        assertFails(asUser("cert", "revoke", "--user", "ida", "--token-file", token), "NOT_AUTHORIZED");
+    }
+
+    @Test
+    void refusesAnUnchangedPasswordAndAnExcessiveLifetime() throws IOException {
+        secured.user("jon", false);
+
+        assertFails(
+                asAdministrator("user", "password", "jon", "--password-file", file(PASSWORD)),
+                "same as the current one");
+        assertFails(asAdministrator("token", "create", "--user", "jon", "--lifetime", "3661d"), "at most 3660 days");
     }
 
     @Test

@@ -10,11 +10,14 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
 import io.millrace.v1.ErrorDetail;
 import java.net.ConnectException;
+import java.net.UnknownHostException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class StatusTranslatorTest {
     private static Fault translated(Status status, byte[] detail) {
@@ -54,6 +57,30 @@ class StatusTranslatorTest {
                         new Fault(ErrorCode.SHARD_UNAVAILABLE, "io: refused", "broker/b:1", Effect.NOT_WRITTEN, null));
         Fault lost = StatusTranslator.of(Status.UNAVAILABLE, null, "broker/b:1", Effect.UNKNOWN);
         assertThat(lost.effect()).isEqualTo(Effect.UNKNOWN);
+    }
+
+    @Test
+    void aRequestToAnUnknownHostWasNotWritten() {
+        Status unresolved = Status.UNAVAILABLE.withCause(new UnknownHostException("b"));
+
+        assertThat(StatusTranslator.of(unresolved, null, "broker/b:1", Effect.UNKNOWN))
+                .isEqualTo(new Fault(ErrorCode.SHARD_UNAVAILABLE, "b", "broker/b:1", Effect.NOT_WRITTEN, null));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "DEADLINE_EXCEEDED, DEADLINE_EXCEEDED, UNKNOWN",
+        "CANCELLED, CANCELLED, UNKNOWN",
+        "RESOURCE_EXHAUSTED, OVERLOADED, NOT_WRITTEN",
+        "INVALID_ARGUMENT, INVALID_REQUEST, NOT_WRITTEN",
+        "UNIMPLEMENTED, UNSUPPORTED_VERSION, NOT_WRITTEN",
+        "DATA_LOSS, INTERNAL, UNKNOWN"
+    })
+    void translatesAStatusWithoutDetails(Status.Code status, ErrorCode code, Effect effect) {
+        Fault fault = StatusTranslator.of(status.toStatus(), null, "broker/b:1", Effect.UNKNOWN);
+
+        assertThat(fault.code()).isEqualTo(code);
+        assertThat(fault.effect()).isEqualTo(effect);
     }
 
     @Test
