@@ -4,19 +4,18 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.Rule;
 import io.millrace.mirror.source.Answers;
+import io.millrace.text.Quote;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Writes the ACLs of a source as commands of the command line, for a POSIX shell. Pure. */
 record AclCommands(List<String> commands, List<String> warnings) {
     private static final int MAX_BYTES = 1 << 20;
-    private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9._:/-]+");
 
     /** Denials come first, so that a part of the commands never allows more than all of them. */
     static AclCommands of(Answers<String, Rule> acls, String topicPrefix) {
@@ -64,14 +63,10 @@ record AclCommands(List<String> commands, List<String> warnings) {
             // The command line reads a word that begins with @ from a file, unless that character is doubled.
             words.add((name.startsWith("@") ? "@" : "") + name + (rule.isPrefix() ? "*" : ""));
         }
-        return words.stream().map(AclCommands::quoted).collect(Collectors.joining(" "));
+        return words.stream().map(Quote::forShell).collect(Collectors.joining(" "));
     }
 
     private static String word(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT);
-    }
-
-    private static String quoted(String word) {
-        return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 }

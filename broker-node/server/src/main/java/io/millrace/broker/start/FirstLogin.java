@@ -1,5 +1,6 @@
 package io.millrace.broker.start;
 
+import io.millrace.text.Quote;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -15,8 +16,9 @@ final class FirstLogin {
      * @param port for clients
      */
     static String text(Path dataDirectory, @Nullable Path authorities, String host, int port) {
-        String variable =
-                dataDirectory.equals(STANDARD_DIRECTORY) ? "" : "MILLRACE_DATA_DIRECTORY=" + dataDirectory + " ";
+        String variable = dataDirectory.equals(STANDARD_DIRECTORY)
+                ? ""
+                : "MILLRACE_DATA_DIRECTORY=" + Quote.forShell(dataDirectory.toString()) + " ";
         String address = (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
         return """
 
