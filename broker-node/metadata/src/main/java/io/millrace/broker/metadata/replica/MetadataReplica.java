@@ -343,7 +343,10 @@ public final class MetadataReplica implements AutoCloseable {
                 : Faults.failed(
                         ErrorCode.NOT_LEADER,
                         "shard/0",
-                        "Broker " + leadership.leaderBroker() + " is the leader of the metadata shard.");
+                        "Broker " + leadership.leaderBroker() + " is the leader of the metadata shard"
+                                + (leadership.role() == Leadership.Role.ELECTED
+                                        ? ", but is still applying its log."
+                                        : "."));
     }
 
     private MetadataChange await(CompletableFuture<MetadataChange> change) {
