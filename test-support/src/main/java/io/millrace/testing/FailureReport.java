@@ -33,6 +33,9 @@ public final class FailureReport implements BeforeAllCallback, AfterEachCallback
     /** The binary logs of RocksDB and Kafka have numbers as names. */
     private static final Pattern TEXT_LOG = Pattern.compile("\\D.*\\.log");
 
+    private static final Pattern RUNNER_FRAME = Pattern.compile(
+            "(?m)^\t+at (org\\.junit|org\\.apache\\.maven|java\\.base/jdk\\.internal\\.reflect)\\..*\\R");
+
     /** Maven redirects {@code System.err} to a file, but prints what the process writes to its own error stream. */
     private static final PrintStream CONSOLE =
             new PrintStream(new FileOutputStream(FileDescriptor.err), true, StandardCharsets.UTF_8);
@@ -77,8 +80,10 @@ public final class FailureReport implements BeforeAllCallback, AfterEachCallback
     }
 
     static String describe(Throwable failure, Path copies) throws IOException {
-        StringWriter report = new StringWriter();
-        failure.printStackTrace(new PrintWriter(report));
+        StringWriter trace = new StringWriter();
+        failure.printStackTrace(new PrintWriter(trace));
+        StringBuilder report =
+                new StringBuilder(RUNNER_FRAME.matcher(trace.toString()).replaceAll(""));
         report.append("---- Output of the test class\n").append(OUTPUT.text());
         int count = 0;
         for (Path directory : TempDirectories.inUse()) {

@@ -21,6 +21,13 @@ class FailureReportTest {
     }
 
     @Test
+    void omitsTheStackFramesOfTheTestRunner() throws IOException {
+        assertThat(report())
+                .contains("FailureReportTest.report(")
+                .doesNotContain("at org.junit.", "at org.apache.maven.");
+    }
+
+    @Test
     void showsTheWarningsAndTheEndOfALogAndKeepsAllOfIt() throws IOException {
         String log = "INFO started\n" + "WARN slow\n".repeat(500) + "ERROR disk failed\n" + "INFO busy\n".repeat(500)
                 + "INFO stopped";
