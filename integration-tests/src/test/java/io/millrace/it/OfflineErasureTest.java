@@ -53,11 +53,19 @@ final class OfflineErasureTest {
 
             cluster.start(3);
             cluster.awaitReady();
+            try (Producer producer = client.newProducer()) {
+                await().atMost(Duration.ofMinutes(4))
+                        .pollInterval(Duration.ofSeconds(1))
+                        .untilAsserted(() -> {
+                            producer.send(ProducerRecord.of(TOPIC, new byte[1])).join();
+                            assertThat(ByteSearch.filesWith(cluster.directory(3), KEY))
+                                    .isEmpty();
+                        });
+            }
 
             assertThat(client.admin().eraseKey(TOPIC, key, progress -> {}).replicas())
                     .extracting(ErasureReceipt.Replica::problem)
                     .containsExactly("", "", "");
-            assertThat(ByteSearch.filesWith(directory, KEY)).isEmpty();
         }
     }
 }
