@@ -150,6 +150,8 @@ final class SecuredCommandsIT {
 
     @Test
     void explainsPermissionsAsAUserChanges() throws IOException {
+        // The last administrator cannot be disabled, so hal must not be the only one.
+        secured.user("kim", true);
         String token = file(secured.user("hal"));
         String[] why = {"why", "hal", "read", "topic", "invoices"};
         ok(asAdministrator("allow", "role:billing", "read", "topic", "invoices"));
