@@ -43,6 +43,7 @@ public record FailedDisk(Kind kind) implements Fault {
             // An init system restarts the broker before there is space.
             cluster.restart(broker);
             awaitExit(cluster, broker, List.of(HALTED, DIRECTORY_NOT_WRITABLE));
+            target.round().noteFullDisk();
         }
         endErrors.run();
         machine.repairDisk();

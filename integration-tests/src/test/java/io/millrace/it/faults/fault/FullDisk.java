@@ -11,6 +11,9 @@ public record FullDisk(Target.Scope scope) implements Fault {
         List<FaultyMachine> machines =
                 target.brokers(scope).stream().map(target.cluster()::machine).toList();
         machines.forEach(machine -> machine.fillDisk(512 << 20));
-        return () -> machines.forEach(FaultyMachine::repairDisk);
+        return () -> {
+            machines.forEach(FaultyMachine::repairDisk);
+            target.round().noteFullDisk();
+        };
     }
 }

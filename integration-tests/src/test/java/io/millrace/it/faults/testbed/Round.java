@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ public final class Round implements AutoCloseable {
     private final Multiset<String> moves = ConcurrentHashMultiset.create();
     private final Map<RackClient, String> rackTopics = new ConcurrentSkipListMap<>();
     private final String mirrorAddress;
+    private volatile Instant lastFullDisk = Instant.MIN;
     private ForkedBroker mirror;
 
     public Round(Testbed testbed, int number) throws IOException {
@@ -97,6 +99,15 @@ public final class Round implements AutoCloseable {
 
     public int disruptions(String topic) {
         return disruptions.get() + moves.count(topic);
+    }
+
+    /** Records that a disk was full until now, so that AMQP queues may have deleted their acked messages. */
+    public void noteFullDisk() {
+        lastFullDisk = Instant.now();
+    }
+
+    public boolean hadFullDiskAfter(Instant time) {
+        return lastFullDisk.isAfter(time);
     }
 
     public ForkedBroker mirror() {

@@ -18,6 +18,8 @@ import io.millrace.it.load.Meanwhile;
 import io.millrace.it.load.QueueWatch;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,14 +34,18 @@ import java.util.function.BooleanSupplier;
 
 /**
  * RabbitMQ's client publishes with confirms and consumes with a prefetch of one, at random brokers. Each confirmed
- * message is stored once and delivered. A message is delivered again only after a disruption, and is then marked as redelivered.
+ * message is stored once and delivered. After its ack, it stays in the topic until a disk is nearly full. A message is
+ * delivered again only after a disruption, and is then marked as redelivered.
  */
 public final class AmqpQueue extends Activity {
     private static final int CONSUMERS = 2;
 
+    /** Brokers delete acked messages for about six seconds after a disk was full, and for longer if they were paused. */
+    private static final Duration MAX_DELETION_LAG = Duration.ofSeconds(30);
+
     private final String queue;
     private final AtomicLong published = new AtomicLong();
-    private final Set<Flight> confirmed = ConcurrentHashMap.newKeySet();
+    private final Map<Flight, Instant> confirmed = new ConcurrentHashMap<>();
     private final Set<Flight> delivered = ConcurrentHashMap.newKeySet();
     private final Set<Flight> deliveredAsNew = ConcurrentHashMap.newKeySet();
     private final Set<Flight> unmarked = ConcurrentHashMap.newKeySet();
@@ -94,9 +100,10 @@ public final class AmqpQueue extends Activity {
         channel.confirmSelect();
         while (running.getAsBoolean()) {
             Flight flight = new Flight(published.getAndIncrement());
+            Instant publishedAt = Instant.now();
             channel.basicPublish("", queue, MessageProperties.PERSISTENT_BASIC, flight.value());
             if (channel.waitForConfirms(AmqpClients.TIMEOUT_MILLIS)) {
-                confirmed.add(flight);
+                confirmed.put(flight, publishedAt);
             }
             Waits.pause(100);
         }
@@ -130,14 +137,29 @@ public final class AmqpQueue extends Activity {
     @Override
     public String verify() {
         QueueWatch.awaitDone(testbed.client(), queue, Waits.RECOVERY);
-        Records.assertNone("confirmed messages that were lost", Sets.difference(confirmed, delivered));
+        Records.assertNone("confirmed messages that were lost", Sets.difference(confirmed.keySet(), delivered));
         List<Flight> stored = Records.readAll(testbed.client(), topic()).stream()
                 .map(record -> Flight.parse(requireNonNull(record.value())))
                 .toList();
-        Records.assertNone("confirmed messages that are not stored", Sets.difference(confirmed, Set.copyOf(stored)));
+        Set<Flight> deleted = Sets.difference(confirmed.keySet(), Set.copyOf(stored));
+        Records.assertNone("confirmed messages that are not stored", Sets.filter(deleted, this::mustBeRetained));
         Records.assertSame("messages that were stored twice", stored, Set.copyOf(stored));
+        // The log end counts deleted messages too, so it also reveals one of them that was stored twice.
+        eventually("one offset for each delivered message")
+                .untilAsserted(() -> assertThat(testbed.client()
+                                .queues()
+                                .describe(queue)
+                                .partitions()
+                                .get(0)
+                                .logEnd())
+                        .isEqualTo(delivered.size()));
         Records.assertNone("repeated deliveries that were not marked as redelivered", unmarked);
         assertThat(repeats).as("repeated deliveries").hasValueLessThanOrEqualTo(CONSUMERS * round.disruptions(topic()));
-        return confirmed.size() + " messages confirmed and delivered, " + repeats + " delivered again";
+        return confirmed.size() + " messages confirmed and delivered, " + repeats + " delivered again, "
+                + deleted.size() + " deleted for disk space";
+    }
+
+    private boolean mustBeRetained(Flight flight) {
+        return !round.hadFullDiskAfter(requireNonNull(confirmed.get(flight)).minus(MAX_DELETION_LAG));
     }
 }
