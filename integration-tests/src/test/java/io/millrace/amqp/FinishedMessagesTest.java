@@ -12,6 +12,8 @@ import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,6 +37,42 @@ final class FinishedMessagesTest {
                     .quotas()
                     .set(Quotas.Entity.NAMESPACE, "default", Map.of(Quotas.Kind.STORED_BYTES, 3 * stored / 2));
         });
+    }
+
+    @Test
+    @FullStage
+    void anUnackedMessageDoesNotRetainLaterAckedOnes(@TempDir Path directory) throws Exception {
+        try (AmqpBroker broker = AmqpBroker.start(directory);
+                Connection connection = broker.clients().newConnection();
+                MillraceClient client = Millrace.connect("127.0.0.1:" + broker.grpcPort())) {
+            Channel channel = connection.createChannel();
+            channel.confirmSelect();
+            channel.queueDeclare("jobs", true, false, false, Map.of("x-millrace-keep-millis", 1_000));
+            byte[] body = new byte[32 << 10];
+            new Random(1).nextBytes(body);
+            for (int i = 0; i < 20; i++) {
+                channel.basicPublish("", "jobs", null, body);
+                channel.waitForConfirmsOrDie();
+            }
+            long unacked = channel.basicGet("jobs", false).getEnvelope().getDeliveryTag();
+            for (int i = 1; i < 20; i++) {
+                assertThat(channel.basicGet("jobs", true)).isNotNull();
+            }
+
+            // A sweep also keeps the last record, and skips a rest of less than 64 KiB.
+            String topic = client.admin().listTopics().get(0).name();
+            await().atMost(Duration.ofSeconds(40))
+                    .until(() -> client.admin()
+                                    .describeTopic(topic)
+                                    .partitions()
+                                    .get(0)
+                                    .bytes()
+                            < 5L * body.length);
+            channel.basicReject(unacked, true);
+            assertThat(await().until(() -> channel.basicGet("jobs", true), Objects::nonNull)
+                            .getBody())
+                    .isEqualTo(body);
+        }
     }
 
     private static void assertOnlyFinishedMessagesGiveWay(
