@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,7 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -172,25 +173,39 @@ class SubscriptionTest {
     }
 
     @Test
-    void resumesAPartitionThatHadTooManyParkedRecords() {
-        produce(1, 500);
-        Queue<Integer> handled = new ConcurrentLinkedQueue<>();
+    void pausesAPartitionWhileItHasTooManyParkedRecords() {
+        byte[] value = new byte[8 << 10];
+        new Random(1).nextBytes(value);
+        try (Producer producer = client.newProducer()) {
+            for (int i = 0; i < 200; i++) {
+                producer.send(ProducerRecord.of("t", bytes("k"), value)).join();
+            }
+        }
+        Queue<Long> handled = new ConcurrentLinkedQueue<>();
         try (Subscription subscription = subscribe()
+                .fetching(ConsumerConfig.builder()
+                        .prefetchBytes(64 << 10)
+                        .fetchBytes(16 << 10)
+                        .build())
                 .maxInFlight(20)
                 .maxParked(50)
                 .handle(record -> {
-                    if (value(record) == 0) {
+                    if (record.offset() == 0) {
                         throw new PoisonException("never");
                     }
-                    handled.add(value(record));
+                    handled.add(record.offset());
                 })) {
-            await().until(() -> subscription.parked().stream().anyMatch(each -> each.waiting() >= 49));
+            // The last read and the prefetched records can exceed the limit.
+            await().during(Duration.ofMillis(500))
+                    .untilAsserted(() -> assertThat(subscription.parked())
+                            .singleElement()
+                            .satisfies(key -> assertThat(key.waiting()).isBetween(49, 100)));
 
             subscription.parked().forEach(subscription::skip);
-            await().until(() -> handled.contains(499));
+            await().until(() -> handled.contains(199L));
         }
         assertThat(handled)
-                .containsExactlyElementsOf(IntStream.range(1, 500).boxed().toList());
+                .containsExactlyElementsOf(LongStream.range(1, 200).boxed().toList());
     }
 
     @Test
