@@ -31,9 +31,13 @@ jobs:
       # Root installs packages and creates network namespaces.
       - run: sudo --preserve-env=JAVA_HOME env "PATH=$PATH" .ci/run
 
-  newest-jdk:
+  default-tests:
     if: github.event_name != 'schedule'
-    runs-on: ubuntu-latest
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, ubuntu-24.04-arm, macos-latest]
+    runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v4
@@ -42,7 +46,8 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
-      - run: ./mvnw -B verify
+      # With CI set, a test would fail if it needs a program that only Linux has.
+      - run: ${{ runner.os == 'macOS' && 'env -u CI' || '' }} ./mvnw -B verify
 
   nightly:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

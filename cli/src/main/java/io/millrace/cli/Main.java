@@ -10,6 +10,7 @@ import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.Style;
 import io.millrace.output.ClosedPipeException;
 import io.millrace.output.StandardOutput;
+import io.millrace.text.Utf8Text;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -68,6 +69,12 @@ public final class Main {
             arguments = OptionAliases.translate(line.getCommandSpec(), ArgumentFiles.expand(typed));
         } catch (IOException | CliException e) {
             return failure(terminal, line.getCommand(), e, null);
+        }
+        if (!arguments.stream().allMatch(Utf8Text::isValid)) {
+            // The warning does not quote the argument, which may be a secret.
+            terminal.err()
+                    .println("millrace: an argument is not UTF-8 text, so some of its characters were replaced."
+                            + " Use UTF-8 in the terminal or the script, and install the locale C.UTF-8.");
         }
         return line.execute(arguments.toArray(String[]::new));
     }

@@ -27,7 +27,9 @@ final class LocalBroker implements AutoCloseable {
     private final Broker broker;
     private final Tidying tidying;
 
-    LocalBroker() {
+    /** @param operatingSystem the value of the property {@code os.name} */
+    LocalBroker(String operatingSystem) {
+        requireSupported(operatingSystem);
         try {
             directory = Files.createTempDirectory("millrace-test-");
         } catch (IOException e) {
@@ -44,6 +46,15 @@ final class LocalBroker implements AutoCloseable {
                         ProcessHandle.current().pid()));
         clock.stir().watch(() -> !broker.isAtRest());
         tidying = new Tidying(address("grpc"));
+    }
+
+    /** A broker fsyncs directories and counts hard links, which Java cannot do on Windows. */
+    private static void requireSupported(String operatingSystem) {
+        if (operatingSystem.startsWith("Windows")) {
+            throw new UnsupportedOperationException("the Millrace test kit cannot start a broker on " + operatingSystem
+                    + ", because a broker needs the file system of Linux or macOS. Run the tests in WSL 2 (Windows"
+                    + " Subsystem for Linux).");
+        }
     }
 
     private static BrokerConfig config(Path directory) {

@@ -43,7 +43,9 @@ public final class MillraceExtension implements ParameterResolver {
         BrokerResource shared = requireNonNull(context.getRoot()
                 .getStore(NAMESPACE)
                 .getOrComputeIfAbsent(
-                        BrokerResource.class, once -> new BrokerResource(new LocalBroker()), BrokerResource.class));
+                        BrokerResource.class,
+                        once -> new BrokerResource(new LocalBroker(System.getProperty("os.name", ""))),
+                        BrokerResource.class));
         Sandbox sandbox = requireNonNull(context.getStore(NAMESPACE)
                         .getOrComputeIfAbsent(
                                 SandboxResource.class,

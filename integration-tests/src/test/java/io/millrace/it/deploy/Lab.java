@@ -33,6 +33,12 @@ final class Lab {
                 directory, List.of(SCRIPTS.resolve("box").toString(), FOLDER.toString(), directory.toString()));
     }
 
+    /** Returns a shell in which {@code new-user} runs a script on a Debian 13 that has only a JDK. */
+    static Shell jdkOnly(Path directory) {
+        require("jdk");
+        return host(directory);
+    }
+
     /** Returns a box in which {@code machine COMMAND} runs a command on a booted Debian 12. */
     static Shell systemd(Path directory) {
         require("machine");

@@ -23,6 +23,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -46,6 +47,9 @@ public final class DataDirectory implements AutoCloseable {
     private static final String CLOCK_FILE = "clock";
     /** The operator may create it before the first start. */
     private static final String TLS_FOLDER = "tls";
+
+    /** A file system or the Finder of macOS puts these into a directory that is otherwise empty. */
+    private static final Set<String> FILES_OF_THE_SYSTEM = Set.of("lost+found", ".DS_Store");
 
     private static final String SHARDS = "shards";
 
@@ -243,7 +247,7 @@ public final class DataDirectory implements AutoCloseable {
                         && !name.startsWith(IDENTITY_FILE)
                         && !name.startsWith(FORMATION_FILE)
                         && !name.equals(TLS_FOLDER)
-                        && !name.equals("lost+found")) {
+                        && !FILES_OF_THE_SYSTEM.contains(name)) {
                     throw Faults.failed(
                             ErrorCode.DAMAGED_DIRECTORY,
                             root.toString(),

@@ -34,12 +34,16 @@ public final class Halt implements FailStop {
     }
 
     private static void killLater() {
-        String wait = "timeout " + PATIENCE_SECONDS + " cat";
-        String kill = "kill -9 " + ProcessHandle.current().pid();
         try {
-            Process unused = new ProcessBuilder("sh", "-c", wait + " || " + kill).start();
+            Process unused = startWatchdog(ProcessHandle.current().pid(), PATIENCE_SECONDS);
         } catch (IOException e) {
             LOG.warn("Failed to start the watchdog that kills the process; the process may not exit", e);
         }
+    }
+
+    /** Starts a shell that kills a process unless its own input ends in time. It avoids timeout(1), which macOS lacks. */
+    static Process startWatchdog(long pid, int seconds) throws IOException {
+        String kill = "(sleep " + seconds + " && kill -9 " + pid + ") &";
+        return new ProcessBuilder("sh", "-c", kill + " read -r line; kill -9 $!").start();
     }
 }
