@@ -8,16 +8,19 @@ CI_COMMIT="${CI_COMMIT:-$(git rev-parse HEAD)}"
 export CI_COMMIT
 echo "Some seeds derive from the commit. To repeat them, set CI_COMMIT=$CI_COMMIT"
 rm -rf ./{*,*/*}/target/*-reports*
+# With this option, Maven compiles only the sources that are newer than their classes.
+export REUSE_CLASSES=-Dmaven.compiler.useIncrementalCompilation=false
 mkdir -p target
 STAGES="$PWD/target/stages.tsv"
 : >"$STAGES"
 
-# Runs a command, and records its wall time, user time, system time and exit status.
-stage() { # NAME COMMAND...
+# Runs a command, and records its wall time, user time, system time and exit status. The budget is for two idle cores,
+# and fails nothing.
+stage() { # NAME BUDGET_MINUTES COMMAND...
     local TIMEFORMAT=$'%0R\t%0U\t%0S' status=0
     echo "== $1"
-    { time "${@:2}" 2>&1 || status=$?; } 2>"$STAGES.time"
-    printf '%s\t%s\t%s\n' "$1" "$(tail -n 1 "$STAGES.time")" "$status" >>"$STAGES"
+    { time "${@:3}" 2>&1 || status=$?; } 2>"$STAGES.time"
+    printf '%s\t%s\t%s\t%s\n' "$1" "$2" "$(tail -n 1 "$STAGES.time")" "$status" >>"$STAGES"
     return "$status"
 }
 

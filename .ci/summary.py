@@ -1,15 +1,17 @@
 #!/usr/bin/env python3
 """Summarizes a CI run in the current directory. Fails if a stage or a test failed, or if a test was skipped.
 
-The inputs are the times that stages.sh recorded, and the XML reports that Surefire and Failsafe left in each module.
+The inputs are the times that stages.sh recorded, the XML reports that Surefire and Failsafe left in each module, and the
+files that TestCost wrote beside those.
 """
 
 import sys
-from collections import Counter
+from collections import Counter, defaultdict
+from collections.abc import Iterable
 from pathlib import Path
 from xml.etree import ElementTree
 
-SLOWEST_CLASSES = 30
+EXPENSIVE_CLASSES = 30
 CAUSE_LINES = 8
 CAUSE_COLUMNS = 600
 OUTCOMES = {"failure": "failed", "error": "failed", "flakyFailure": "failed", "flakyError": "failed", "skipped": "skipped"}
@@ -22,44 +24,64 @@ def root_cause(case: ElementTree.Element) -> list[str]:
     return [f"    {line[:CAUSE_COLUMNS]}" for line in message.splitlines() if line.strip()][:CAUSE_LINES]
 
 
-def print_tests() -> Counter[str]:
-    """Prints the slowest classes and the tests that did not pass. Returns the number of tests with each outcome."""
+def reports(pattern: str) -> list[Path]:
+    return sorted(file for module in ("*", "*/*") for file in Path().glob(f"{module}/target/*-reports*/{pattern}"))
+
+
+def print_costs(suites: dict[Path, ElementTree.Element]) -> float:
+    """Prints the classes that used the most CPU time. Returns the CPU seconds of all classes."""
+    wall: dict[tuple[Path, str], float] = defaultdict(float)
+    for report, suite in suites.items():
+        # Surefire writes 1,234.5 for more than a thousand seconds.
+        wall[report.parent, suite.get("name", "").partition("(")[0]] += float(suite.get("time", "0").replace(",", ""))
+    cpu: dict[tuple[Path, str], float] = defaultdict(float)
+    brokers: Counter[tuple[Path, str]] = Counter()
+    for file in reports("COST-*.tsv"):
+        name, millis, starts = file.read_text(encoding="utf-8").split()
+        cpu[file.parent, name] += int(millis) / 1000
+        brokers[file.parent, name] += int(starts)
+    print("\nThe most expensive test classes, in seconds, with their child processes:")
+    print("     CPU    Wall Brokers  Class")
+    for key in sorted(cpu, key=cpu.__getitem__, reverse=True)[:EXPENSIVE_CLASSES]:
+        folder, name = key
+        place = f"{folder.parent.parent}, {folder.name.split('-')[1]}"
+        print(f"{cpu[key]:8.1f}{wall[key]:8.1f}{brokers[key]:8}  {name.rpartition('.')[2]}  ({place})")
+    print(f"{sum(cpu.values()):8.1f}{'':8}{sum(brokers.values()):8}  All {len(cpu)} classes\n")
+    return sum(cpu.values())
+
+
+def print_problems(suites: Iterable[ElementTree.Element]) -> Counter[str]:
+    """Prints the tests that did not pass. Returns the number of tests with each outcome."""
     counts: Counter[str] = Counter()
-    classes: list[tuple[float, str]] = []
-    problems: list[str] = []
-    for module in ("*", "*/*"):
-        for report in sorted(Path().glob(f"{module}/target/*-reports*/TEST-*.xml")):
-            suite = ElementTree.parse(report).getroot()
-            # Surefire writes 1,234.5 for more than a thousand seconds.
-            seconds = float(suite.get("time", "0").replace(",", ""))
-            classes.append((seconds, f"{suite.get('name')}  ({report.parent})"))
-            for case in suite.iter("testcase"):
-                outcome = next((OUTCOMES[child.tag] for child in case if child.tag in OUTCOMES), "passed")
-                counts[outcome] += 1
-                if outcome != "passed":
-                    problems.append(f"{outcome.upper()}  {case.get('classname')}#{case.get('name')}")
-                    problems.extend(root_cause(case))
-    print("\nThe slowest test classes, in seconds:")
-    for seconds, name in sorted(classes, reverse=True)[:SLOWEST_CLASSES]:
-        print(f"{seconds:8.1f}  {name}")
-    print("", *problems, sep="\n")
+    for suite in suites:
+        for case in suite.iter("testcase"):
+            outcome = next((OUTCOMES[child.tag] for child in case if child.tag in OUTCOMES), "passed")
+            counts[outcome] += 1
+            if outcome != "passed":
+                print(f"{outcome.upper()}  {case.get('classname')}#{case.get('name')}", *root_cause(case), sep="\n")
     return counts
 
 
-def print_stages() -> bool:
+def print_stages(cpu_of_classes: float) -> bool:
     """Prints the times of the stages. Returns whether all of them passed."""
-    total_wall = total_cpu = 0
+    total_budget = total_wall = total_cpu = 0
     passed = True
-    print("   Wall     CPU  Stage")
+    print("   Wall  Budget     CPU  Stage")
     for line in Path("target/stages.tsv").read_text(encoding="utf-8").splitlines():
         name, *numbers = line.split("\t")
-        wall, user, system, status = map(int, numbers)
-        print(f"{minutes(wall)} {minutes(user + system)}  {name}{': FAILED' if status else ''}")
+        budget_minutes, wall, user, system, status = map(int, numbers)
+        print_stage(name + (": FAILED" if status else ""), 60 * budget_minutes, wall, user + system)
+        total_budget += 60 * budget_minutes
         total_wall += wall
         total_cpu += user + system
         passed &= status == 0
-    print(f"{minutes(total_wall)} {minutes(total_cpu)}  Total")
+    print_stage("Total", total_budget, total_wall, total_cpu)
+    print(f"{'':15} {minutes(round(cpu_of_classes))}  Of this, in test classes")
     return passed
+
+
+def print_stage(name: str, budget: int, wall: int, cpu: int) -> None:
+    print(f"{minutes(wall)} {minutes(budget)} {minutes(cpu)}  {name}{': over budget' if wall > budget else ''}")
 
 
 def minutes(seconds: int) -> str:
@@ -67,8 +89,10 @@ def minutes(seconds: int) -> str:
 
 
 def main() -> int:
-    counts = print_tests()
-    stages_passed = print_stages()
+    suites = {report: ElementTree.parse(report).getroot() for report in reports("TEST-*.xml")}
+    cpu_of_classes = print_costs(suites)
+    counts = print_problems(suites.values())
+    stages_passed = print_stages(cpu_of_classes)
     print(f"{counts['passed']} passed, {counts['failed']} failed, {counts['skipped']} skipped")
     return 0 if stages_passed and set(counts) == {"passed"} else 1
 

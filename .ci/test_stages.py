@@ -12,9 +12,10 @@ source .ci/stages.sh
 maven() {
     local reports="parent/module/target/surefire-${2#*=}"
     mkdir -p "$reports"
-    echo "<testsuite time='1,234.5'><testcase classname='ATest' name='works'>$1</testcase></testsuite>" >"$reports/TEST-ATest.xml"
+    echo "<testsuite name='ATest' time='1,234.5'><testcase classname='ATest' name='works'>$1</testcase></testsuite>" >"$reports/TEST-ATest.xml"
+    printf 'ATest\\t1500\\t3\\n' >"$reports/COST-ATest.tsv"
 }
-stage First tests first maven ''
+stage First 1 tests first maven ''
 """
 
 
@@ -35,16 +36,16 @@ class StagesTest(unittest.TestCase):
             ("<skipped/>", 1, "1 passed, 0 failed, 1 skipped"),
         ]:
             with self.subTest(element):
-                result = run(f"set -e; stage Second tests second maven '{element}'")
+                result = run(f"set -e; stage Second 1 tests second maven '{element}'")
                 self.assertEqual((result.returncode, result.stdout.splitlines()[-1]), (status, line))
 
     def test_prints_the_root_cause_of_a_failure(self) -> None:
         trace = "Round 1 failed\n\tat A.run\nCaused by: unexpected errors:\n[ERROR in the log]\n\tat B.check"
-        result = run(f"stage Second tests second maven '<failure>{trace}</failure>'")
-        self.assertIn("FAILED  ATest#works\n    unexpected errors:\n    [ERROR in the log]\n   Wall", result.stdout)
+        result = run(f"stage Second 1 tests second maven '<failure>{trace}</failure>'")
+        self.assertIn("FAILED  ATest#works\n    unexpected errors:\n    [ERROR in the log]\n", result.stdout)
 
     def test_fails_if_a_stage_failed_or_ran_no_test(self) -> None:
-        for script in ["set -e; stage Second false", "stage Second false; stage Third true", "stage Second tests second true"]:
+        for script in ["set -e; stage Second 1 false", "stage Second 1 false; stage Third 1 true", "stage Second 1 tests second true"]:
             with self.subTest(script):
                 result = run(script)
                 self.assertEqual(result.returncode, 1)
@@ -53,9 +54,16 @@ class StagesTest(unittest.TestCase):
     def test_a_background_program_fails_its_stage(self) -> None:
         for status in [0, 1]:
             with self.subTest(status):
-                result = run(f"set -e; start_background sh -c 'echo checked; exit {status}'; stage Last finish_background")
+                result = run(f"set -e; start_background sh -c 'echo checked; exit {status}'; stage Last 1 finish_background")
                 self.assertEqual(result.returncode, status)
                 self.assertIn("== Last\nchecked\n", result.stdout)
+
+    def test_prints_the_cost_of_each_class_and_the_missed_budgets(self) -> None:
+        result = run("printf 'Slow\\t2\\t121\\t200\\t40\\t0\\n' >>target/stages.tsv")
+        self.assertEqual(result.returncode, 0)
+        self.assertIn("     1.5  1234.5       3  ATest  (parent/module, first)", result.stdout)
+        self.assertIn("   2:01    2:00    4:00  Slow: over budget", result.stdout)
+        self.assertNotIn("First: over budget", result.stdout)
 
     def test_fails_if_the_script_failed_between_stages(self) -> None:
         self.assertEqual(run("set -e; false").returncode, 1)

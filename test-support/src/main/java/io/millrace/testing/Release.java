@@ -7,9 +7,10 @@ import java.util.List;
 public enum Release {
     FORMATS_1("8d24c89"),
     FORMATS_2("c6585493"),
-    FORMATS_3("3ca53bee");
+    FORMATS_3("3ca53bee"),
+    FORMATS_4("19c9c28ef");
 
-    public static final Release LATEST = FORMATS_3;
+    public static final Release LATEST = FORMATS_4;
 
     private final String commit;
 

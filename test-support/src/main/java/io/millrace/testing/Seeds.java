@@ -11,8 +11,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Runs a test method once for each of a number of seeds, given to its {@code long} parameter.
  *
- * <p>The seeds of a method are the same in every run, except that CI derives a quarter of them from the commit
- * ({@link CommitSeeds}). A failure names its seed, and {@code -Dmillrace.seed=42} runs that seed alone.
+ * <p>CI runs all seeds, and derives a quarter of them from the commit ({@link CommitSeeds}). The others are the same in
+ * every run. Outside CI, only the first tenth runs at the small {@link TestSize}, but at least two. A failure names its seed, and {@code -Dmillrace.seed=42} runs that seed alone.
  *
  * <p>A method that is itself annotated with {@link AlsoNightly} then continues with random seeds: for 40 seconds with
  * the large {@link TestSize}, or for {@code -Dmillrace.minutes}.

@@ -23,6 +23,7 @@ import org.opentest4j.TestAbortedException;
 /** Turns a {@link Seeds} method into one invocation for each seed. */
 final class SeedsExtension implements TestTemplateInvocationContextProvider {
     private static final String ONE_SEED = "millrace.seed";
+    private static final int MIN_SAMPLE = 2;
     private static final Duration NIGHTLY_BUDGET = Duration.ofSeconds(40);
 
     @Override
@@ -36,8 +37,15 @@ final class SeedsExtension implements TestTemplateInvocationContextProvider {
         if (Arrays.stream(method.getParameterTypes()).noneMatch(type -> type == long.class)) {
             throw new ExtensionConfigurationException("@Seeds needs a parameter of type long on " + method);
         }
-        return seeds(method, method.getAnnotation(Seeds.class).value(), System.getProperty(ONE_SEED))
+        int count = method.getAnnotation(Seeds.class).value();
+        boolean runsAll = CommitSeeds.commit() != null || TestSize.isLarge();
+        return seeds(method, runsAll ? count : sample(count), System.getProperty(ONE_SEED))
                 .mapToObj(seed -> new SeedInvocation(method, seed));
+    }
+
+    /** Returns how many of a method's seeds run outside CI. */
+    static int sample(int count) {
+        return Math.min(count, Math.max(MIN_SAMPLE, count / 10));
     }
 
     static LongStream seeds(Method method, int count, @Nullable String oneSeed) {

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.opentest4j.TestAbortedException;
 
 class SeedsTest {
@@ -33,6 +35,12 @@ class SeedsTest {
         assertThat(seeds.subList(30, 40)).doesNotContainAnyElementsOf(seeds(40, "1a2c"));
         assertThat(seeds(2, "1a2b")).isNotEqualTo(seeds(2, null));
         assertThat(seeds(1, "1a2b")).isEqualTo(seeds(1, null));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1", "2, 2", "29, 2", "30, 3", "5000, 500"})
+    void samplesATenthOfTheSeedsButAtLeastTwo(int count, int sample) {
+        assertThat(SeedsExtension.sample(count)).isEqualTo(sample);
     }
 
     @Test

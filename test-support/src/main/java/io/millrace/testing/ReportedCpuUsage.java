@@ -1,0 +1,30 @@
+package io.millrace.testing;
+
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/**
+ * The CPU usage that the brokers in a test JVM see. A broker paces its writes only while the CPUs are busy, so half of
+ * the test classes get busy CPUs, and the others idle ones. In CI the commit decides which. Thread safe.
+ */
+public final class ReportedCpuUsage implements BeforeAllCallback {
+    private static volatile double usage = 1;
+
+    /** Returns 0 or 1 for the test class that is running. */
+    public static double get() {
+        return usage;
+    }
+
+    @Override
+    public void beforeAll(ExtensionContext context) {
+        if (context.getEnclosingTestClasses().isEmpty()) {
+            usage = of(CommitSeeds.commit(), context.getRequiredTestClass().getName());
+        }
+    }
+
+    static double of(@Nullable String commit, String testClass) {
+        return CommitSeeds.derive(Objects.requireNonNullElse(commit, ""), testClass) % 2;
+    }
+}
