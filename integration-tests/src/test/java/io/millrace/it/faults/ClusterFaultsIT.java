@@ -20,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs all features together on broker processes, under faults that a seed chooses. {@code -Dmillrace.seed} repeats a
- * schedule, and {@code -Dmillrace.minutes} sets the total duration of the faults. A failed run keeps its directory.
+ * schedule, and {@code -Dmillrace.minutes} sets the minimum duration of the faults. At the large size, further rounds
+ * follow until every rare fault was drawn. A failed run keeps its directory.
  */
 @FullStage
 @AlsoNightly
@@ -35,12 +36,14 @@ class ClusterFaultsIT {
         Duration duration = TestSize.duration(Duration.ofMinutes(2), Duration.ofMinutes(15));
         long rounds = duration.minusMillis(1).dividedBy(MAX_ROUND) + 1;
         Schedule schedule = new Schedule(seed);
-        try (Testbed testbed = new Testbed(directory, broker -> jvmEnvironment(seed, broker))) {
+        // The nightly uses the collector of large machines for half of the seeds.
+        String collector = TestSize.isLarge() && seed % 2 == 0 ? "-XX:+UseG1GC" : "";
+        try (Testbed testbed = new Testbed(directory, collector, ClusterFaultsIT::jvmProfile)) {
             Prerequisites.require(
                     testbed.cluster().network().hasFaults(), "Network namespaces need root and the ip command");
             testbed.journal().note("SEED " + seed + " in " + directory);
             testbed.cluster().awaitHealthy();
-            for (int number = 1; number <= rounds; number++) {
+            for (int number = 1; number <= rounds || (TestSize.isLarge() && !schedule.hasDrawnAll()); number++) {
                 try {
                     runRound(testbed, schedule, number, duration.dividedBy(rounds));
                 } catch (Exception | AssertionError e) {
@@ -50,18 +53,18 @@ class ClusterFaultsIT {
                             e);
                 }
             }
+            Catalog.RARE_FAULTS.forEach(
+                    fault -> testbed.journal().note(testbed.effects().describe(fault.toString())));
         }
     }
 
     /**
-     * The nightly uses the collector of large machines for half of the seeds, and the compiler of the package and the
-     * image. That compiler occupies a CPU for minutes after each restart, so the number of CPUs limits how many brokers
-     * use it.
+     * The nightly uses the compiler of the package and the image. That compiler occupies a CPU for minutes after each
+     * restart, so the number of CPUs limits how many brokers use it.
      */
-    private static List<String> jvmEnvironment(long seed, int broker) {
+    private static List<String> jvmProfile(int broker) {
         String profile = broker <= Runtime.getRuntime().availableProcessors() / 2 ? "service" : "trial";
-        String options = seed % 2 == 0 ? "-XX:+UseG1GC" : "";
-        return TestSize.of(List.of(), List.of("MILLRACE_JVM_PROFILE=" + profile, "MILLRACE_JAVA_OPTS=" + options));
+        return TestSize.of(List.of(), List.of("MILLRACE_JVM_PROFILE=" + profile));
     }
 
     private static void runRound(Testbed testbed, Schedule schedule, int number, Duration duration) throws Exception {
@@ -100,6 +103,7 @@ class ClusterFaultsIT {
             for (Check check : Catalog.CHECKS) {
                 testbed.journal().note("PASSED " + check.getClass().getSimpleName() + ": " + check.verify(round));
             }
+            testbed.effects().endRound();
             round.deleteTopics();
         }
     }

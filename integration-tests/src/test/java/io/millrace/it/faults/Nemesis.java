@@ -8,6 +8,7 @@ import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.faults.fault.Fault;
 import io.millrace.it.faults.fault.KillMirror;
 import io.millrace.it.faults.fault.Target;
+import io.millrace.it.faults.testbed.Effects;
 import io.millrace.it.faults.testbed.Journal;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Waits;
@@ -45,7 +46,8 @@ final class Nemesis {
             journal.note("FAULT " + fault + " at broker " + broker + " for " + step.holdMillis() + " ms; leaders "
                     + leaders);
             round.countDisruption();
-            Fault.Repair repair = fault.inject(new Target(round, broker, unreliableDisk, random.split()));
+            Effects.Injection injection = round.testbed().effects().add(fault.toString());
+            Fault.Repair repair = fault.inject(new Target(round, broker, unreliableDisk, random.split(), injection));
             if (fault instanceof KillMirror) {
                 // Its repair waits for the mirror's start. A disk that hangs meanwhile would halt its broker.
                 repairs.addLast(repair);

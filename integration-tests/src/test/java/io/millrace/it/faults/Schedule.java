@@ -50,6 +50,11 @@ final class Schedule {
                 faults, steps.nextInt(500, 7_000), steps.nextInt(3) > 0, steps.nextInt(2_000), steps.nextLong());
     }
 
+    /** Returns whether the steps so far have had every common and every rare fault. */
+    boolean hasDrawnAll() {
+        return stepCount >= 2 * Math.max(Catalog.COMMON_FAULTS.size(), Catalog.RARE_FAULTS.size());
+    }
+
     /** Chooses all activities for the first round. Later rounds have the first one, and about two thirds of the others. */
     List<Choice> choose(List<Catalog.Factory> activities, int round) {
         List<Choice> chosen = new ArrayList<>();

@@ -2,8 +2,11 @@ package io.millrace.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.it.faults.fault.Fault;
 import io.millrace.testing.Seeds;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 class ScheduleTest {
@@ -23,6 +26,18 @@ class ScheduleTest {
                 .extracting(step -> step.faults().get(0))
                 .containsAll(Catalog.COMMON_FAULTS)
                 .containsOnlyOnceElementsOf(Catalog.RARE_FAULTS);
+    }
+
+    @Seeds(3)
+    void knowsWhenItHasDrawnEveryFault(long seed) {
+        Schedule schedule = new Schedule(seed);
+        Set<Fault> missing = new HashSet<>(Catalog.RARE_FAULTS);
+        missing.addAll(Catalog.COMMON_FAULTS);
+        while (!missing.isEmpty()) {
+            assertThat(schedule.hasDrawnAll()).isFalse();
+            missing.remove(schedule.nextStep().faults().get(0));
+        }
+        assertThat(schedule.hasDrawnAll()).isTrue();
     }
 
     @Seeds(3)

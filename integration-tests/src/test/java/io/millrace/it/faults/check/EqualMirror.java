@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MirrorTopic;
 import io.millrace.client.Mirrors;
+import io.millrace.it.faults.testbed.BufferLeaks;
 import io.millrace.it.faults.testbed.Records;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Waits;
@@ -25,6 +26,8 @@ public record EqualMirror() implements Check {
                     records += compare(round.testbed().client(), mirror, topic);
                 }
             }
+            BufferLeaks.assertNone(
+                    round.mirror(), () -> Waits.retry("the mirror's topics", mirror.admin()::listTopics));
         }
         round.mirror().kill();
         round.testbed().errors().assertOnlyExpected(round.mirror().log());

@@ -10,6 +10,7 @@ import io.millrace.client.QueueSummary;
 import io.millrace.client.Restore;
 import io.millrace.it.backup.BackupSteps;
 import io.millrace.it.cluster.ForkedBroker;
+import io.millrace.it.faults.testbed.BufferLeaks;
 import io.millrace.it.faults.testbed.Records;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Testbed;
@@ -28,6 +29,7 @@ public record EqualRestore() implements Check {
         String repository;
         try (ForkedBroker broker = ForkedBroker.in(round.directory().resolve("restored"))
                         .with("--set=object-store.url=" + testbed.store())
+                        .environment(BufferLeaks.ENVIRONMENT)
                         .start();
                 MillraceClient restored = Millrace.connect(broker.bootstrap())) {
             Backups backups = BackupSteps.awaitBackups(restored);
@@ -42,6 +44,7 @@ public record EqualRestore() implements Check {
             Waits.eventually("equal groups and queues")
                     .untilAsserted(() -> Records.assertSame(
                             "restored state", consumerState(restored, round), consumerState(source, round)));
+            BufferLeaks.assertNone(broker, restored.admin()::listTopics);
             testbed.errors().assertOnlyExpected(broker.log());
         }
         // The lock of a discarded cluster would stop the garbage collection.

@@ -19,6 +19,9 @@ import java.util.Optional;
  * @param limit the brokers' {@code cluster.max-replica-lag}
  */
 public record ReportedLag(ForkedCluster cluster, int broker, Duration limit) {
+    /** The status has this text for a replica that lags. */
+    public static final String PROBLEM = " has not caught up";
+
     /** A connection takes some seconds to time out, and more on a busy machine. */
     private static final Duration TOLERANCE = Duration.ofSeconds(15);
 
@@ -35,7 +38,7 @@ public record ReportedLag(ForkedCluster cluster, int broker, Duration limit) {
             ClusterDescription status = describe().orElse(null);
             if (status != null) {
                 Optional<String> report = status.problems().stream()
-                        .filter(problem -> problem.contains("on broker " + broker + " has not caught up"))
+                        .filter(problem -> problem.contains("on broker " + broker + PROBLEM))
                         .findFirst();
                 List<Term> followed = followedTerms(status);
                 if (report.isPresent() || (followed.isEmpty() && isHealthy(status))) {

@@ -11,13 +11,15 @@ import java.nio.file.Path;
 /** Flips three bits in one kind of a broker's files, while the broker runs or is stopped. */
 public record BitFlips(Rot files, boolean stopped) implements Fault {
     private static final String DAMAGED_BATCH = "cannot be read from file";
+    private static final String[] QUARANTINE = {"is quarantined", "Quarantined shard"};
 
     @Override
     public Repair inject(Target target) throws IOException {
         ForkedCluster cluster = target.cluster();
         int broker = target.unreliableDisk();
         LoggedErrors errors = target.round().testbed().errors();
-        errors.expectIn(cluster.log(broker), DAMAGED_BATCH, "is quarantined", "Quarantined shard");
+        errors.expectIn(cluster.log(broker), DAMAGED_BATCH);
+        errors.expectIn(cluster.log(broker), QUARANTINE);
         if (files == Rot.SEGMENTS) {
             // A copy of the shard can bring a damaged batch to any broker, but that quarantines no replica there.
             for (int other = 1; other <= cluster.capacity(); other++) {
@@ -38,6 +40,9 @@ public record BitFlips(Rot files, boolean stopped) implements Fault {
             cluster.stop(broker);
         }
         allowRebuilds(cluster.data(broker));
+        // The damage may stay unread until the verification at the end of the round.
+        target.injection()
+                .hasEffectIf(files == Rot.SEGMENTS ? target.watchLogs(DAMAGED_BATCH) : target.watchLogs(QUARANTINE));
         // Damage at the end of a file cannot be told from a torn write.
         double share = stopped ? 0.9 : 0.5;
         for (int i = 0; i < 3; i++) {

@@ -22,7 +22,9 @@ public record PortCut(Port port) implements Fault {
         int broker = target.broker();
         cluster.network().block(broker, port.number(cluster, broker));
         return () -> {
-            target.note(new ReportedLag(cluster, broker, Testbed.MAX_REPLICA_LAG).verify());
+            String verdict = new ReportedLag(cluster, broker, Testbed.MAX_REPLICA_LAG).verify();
+            target.note(verdict);
+            target.noteEffect(verdict.contains(ReportedLag.PROBLEM));
             cluster.network().unblock(broker, port.number(cluster, broker));
         };
     }

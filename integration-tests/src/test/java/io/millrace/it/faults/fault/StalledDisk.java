@@ -8,6 +8,9 @@ public record StalledDisk() implements Fault {
     public Repair inject(Target target) {
         FaultyMachine machine = target.cluster().machine(target.broker());
         machine.hangDisk();
-        return machine::repairDisk;
+        return () -> {
+            machine.repairDisk();
+            target.noteEffect(machine.hungCalls() > 0);
+        };
     }
 }

@@ -50,15 +50,23 @@ public final class LoggedErrors {
                         .toList());
     }
 
+    /** Returns the lines of a log that contain a text. */
+    public static List<String> linesWith(Path log, String text) {
+        return lines(log).stream().filter(line -> line.contains(text)).toList();
+    }
+
     /** Returns each error with the first line of its exception. */
     private static List<String> errors(Path log) {
+        List<String> lines = lines(log);
+        return IntStream.range(0, lines.size())
+                .filter(i -> ERROR.matcher(lines.get(i)).find())
+                .mapToObj(i -> lines.get(i) + exception(lines, i + 1))
+                .toList();
+    }
+
+    private static List<String> lines(Path log) {
         try {
-            List<String> lines =
-                    new String(Files.readAllBytes(log), UTF_8).lines().toList();
-            return IntStream.range(0, lines.size())
-                    .filter(i -> ERROR.matcher(lines.get(i)).find())
-                    .mapToObj(i -> lines.get(i) + exception(lines, i + 1))
-                    .toList();
+            return new String(Files.readAllBytes(log), UTF_8).lines().toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -51,6 +51,7 @@ public final class Round implements AutoCloseable {
                 .heap("256m")
                 .under(network.wrapper(Testbed.MIRROR_MACHINE).toArray(String[]::new))
                 .port(port)
+                .environment(BufferLeaks.ENVIRONMENT)
                 .with("--set=mirror.sources=" + directory, "--set=listen.host=" + host, "--set=security=off")
                 .start();
     }

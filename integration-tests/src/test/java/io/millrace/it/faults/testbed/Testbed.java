@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
@@ -50,9 +51,13 @@ public final class Testbed implements AutoCloseable {
     private final ForkedCluster cluster;
     private final MillraceClient client;
     private final LoggedErrors errors = new LoggedErrors();
+    private final Effects effects = new Effects();
 
-    /** Starts each broker with the environment variables for its id, each as NAME=value. */
-    public Testbed(Path directory, IntFunction<List<String>> environment) throws IOException {
+    /**
+     * @param javaOptions of all brokers
+     * @param environment returns the variables of a broker, each as NAME=value
+     */
+    public Testbed(Path directory, String javaOptions, IntFunction<List<String>> environment) throws IOException {
         this.directory = directory;
         journal = new Journal(directory.resolve("journal.log"));
         store = Files.createDirectory(directory.resolve("store"));
@@ -71,6 +76,7 @@ public final class Testbed implements AutoCloseable {
         cluster = builder.capacity(CAPACITY)
                 .otherMachines(1)
                 .onFaultyMachines()
+                .environment(Map.of("MILLRACE_JAVA_OPTS", BufferLeaks.JAVA_OPTIONS + " " + javaOptions))
                 .movable()
                 .secured()
                 .withKafka()
@@ -140,6 +146,10 @@ public final class Testbed implements AutoCloseable {
 
     public LoggedErrors errors() {
         return errors;
+    }
+
+    public Effects effects() {
+        return effects;
     }
 
     @Override
