@@ -40,47 +40,48 @@
     <maven.compiler.release>17</maven.compiler.release>
 
     <!-- Libraries -->
-    <amqp-client.version>5.37.1</amqp-client.version>
+    <amqp-client.version>5.39.0</amqp-client.version>
     <archunit.version>1.5.1</archunit.version>
     <assertj.version>3.27.7</assertj.version>
     <avro.version>1.12.2</avro.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <aws-sdk.version>2.61.7</aws-sdk.version>
     <!-- Newer than the Error Prone compiler: grpc asks for it, and the annotations stay compatible. -->
-    <error-prone-annotations.version>2.50.0</error-prone-annotations.version>
-    <grpc.version>1.83.1</grpc.version>
-    <gson.version>2.14.0</gson.version>
-    <guava.version>33.6.0-jre</guava.version>
+    <error-prone-annotations.version>2.54.0</error-prone-annotations.version>
+    <grpc.version>1.86.0</grpc.version>
+    <gson.version>2.15.0</gson.version>
+    <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.23.0</jackson.version>
+    <jackson.version>2.23.1</jackson.version>
+    <!-- Version 3 needs Jackson 3, and the broker uses Jackson 2. -->
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <kafka.version>4.4.0</kafka.version>
+    <!-- Only Wire and Okio use it. This is the newest version that one of them requires. -->
     <kotlin.version>2.1.21</kotlin.version>
     <!-- Also in the console's Pages.java, and in .ci/lint/package.json. -->
     <lit-html.version>3.3.2</lit-html.version>
-    <logback.version>1.5.38</logback.version>
-    <lz4-java.version>1.14.0</lz4-java.version>
-    <micrometer.version>1.17.2</micrometer.version>
-    <!-- The version that grpc-netty brings: one Netty on the class path. -->
-    <netty.version>4.2.15.Final</netty.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <logback.version>1.6.10</logback.version>
+    <lz4-java.version>1.17.1</lz4-java.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <picocli.version>4.7.7</picocli.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
     <re2j.version>1.8</re2j.version>
     <jmh.version>1.37</jmh.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <snappy-java.version>1.1.10.12</snappy-java.version>
+    <snappy-java.version>1.1.10.13</snappy-java.version>
     <spring-boot-4.version>4.2.1</spring-boot-4.version>
     <wire.version>7.2.2</wire.version>
-    <zstd-jni.version>1.5.7-28</zstd-jni.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
 
-    <!-- Checks: Error Prone 2.42 is the last that runs on JDK 17, and NullAway 0.14.3 fits it. -->
+    <!-- Checks: Error Prone 2.42 is the last that runs on JDK 17. -->
     <error-prone.version>2.42.0</error-prone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
     <!-- The JUnit tag expression of the tier. The profiles "full" and "nightly" select the other tiers. -->
@@ -93,7 +94,9 @@
     <!-- The output of each class goes to a file beside its report. FailureReport prints its end if a test fails. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <test.reports>reports</test.reports>
-    <test.forks>2</test.forks>
+    <!-- Each JVM repeats the warm-up. Small modules use one, and run beside each other. Large ones select large.forks. -->
+    <test.forks>1</test.forks>
+    <large.forks>2</large.forks>
     <it.forks>2</it.forks>
     <test.collector>Parallel</test.collector>
     <!-- The highest tier of the JIT compiler. Tier 4 is faster only for tests that compute for minutes. -->
@@ -238,6 +241,13 @@
         <scope>import</scope>
       </dependency>
       <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
         <groupId>io.grpc</groupId>
         <artifactId>grpc-bom</artifactId>
         <version>${grpc.version}</version>
@@ -335,26 +345,6 @@
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-client</artifactId>
         <version>${ratis.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-transport</artifactId>
-        <version>${netty.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-buffer</artifactId>
-        <version>${netty.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-common</artifactId>
-        <version>${netty.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-codec-base</artifactId>
-        <version>${netty.version}</version>
       </dependency>
       <dependency>
         <groupId>org.rocksdb</groupId>
@@ -550,6 +540,7 @@
             <trimStackTrace>false</trimStackTrace>
             <forkCount>${test.forks}</forkCount>
             <systemPropertyVariables>
+              <millrace.cost-files>${project.build.directory}/surefire-${test.reports}/COST-</millrace.cost-files>
               <millrace.size>${millrace.size}</millrace.size>
             </systemPropertyVariables>
           </configuration>
@@ -571,6 +562,7 @@
               <include>**/*IT.java</include>
             </includes>
             <systemPropertyVariables>
+              <millrace.cost-files>${project.build.directory}/failsafe-${test.reports}/COST-</millrace.cost-files>
               <millrace.size>${millrace.size}</millrace.size>
             </systemPropertyVariables>
           </configuration>
@@ -583,6 +575,9 @@
               <configuration>
                 <groups>(${it.tags}) &amp; exclusive</groups>
                 <reportNameSuffix>exclusive</reportNameSuffix>
+                <systemPropertyVariables>
+                  <millrace.cost-files>${project.build.directory}/failsafe-${test.reports}/COST-exclusive-</millrace.cost-files>
+                </systemPropertyVariables>
               </configuration>
             </execution>
             <execution>
@@ -790,7 +785,9 @@
         <tier.tags>full &amp; !nightly</tier.tags>
         <test.quiet>false</test.quiet>
         <!-- Tests with several brokers wait more than they work. -->
-        <test.forks>3</test.forks>
+        <test.forks>2</test.forks>
+        <large.forks>5</large.forks>
+        <it.forks>3</it.forks>
         <!-- G1 can use the whole heap for large messages. -->
         <test.collector>G1</test.collector>
       </properties>
@@ -801,6 +798,8 @@
       <properties>
         <tier.tags>nightly | also-nightly</tier.tags>
         <millrace.size>large</millrace.size>
+        <test.forks>2</test.forks>
+        <large.forks>4</large.forks>
         <test.quiet>false</test.quiet>
         <test.collector>G1</test.collector>
       </properties>
@@ -836,6 +835,7 @@
       </modules>
       <properties>
         <tier.tags>!nightly</tier.tags>
+        <large.forks>4</large.forks>
         <test.quiet>false</test.quiet>
         <test.collector>G1</test.collector>
       </properties>

@@ -5,7 +5,7 @@ updates:
     schedule:
       interval: weekly
     groups:
-      # gRPC decides the Netty version, and needs a matching protobuf.
+      # gRPC needs a matching Netty and protobuf.
       grpc:
         patterns: ["io.grpc:*", "io.netty:*", "com.google.protobuf:*"]
       build:

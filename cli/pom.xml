@@ -64,7 +64,7 @@
     </dependency>
     <dependency>
       <groupId>io.millrace</groupId>
-      <artifactId>millrace-test-kit</artifactId>
+      <artifactId>millrace-broker-node</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -85,5 +85,20 @@
         </includes>
       </resource>
     </resources>
+    <plugins>
+      <plugin>
+        <!-- The tests of commands with a broker are in integration-tests, and use the same terminal. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 </project>

@@ -13,9 +13,6 @@
   <name>Millrace deploy</name>
   <description>What a broker and the command line tool need to run, gathered in target/lib for the launcher.</description>
 
-  <properties>
-    <tcnative.version>2.0.77.Final</tcnative.version>
-  </properties>
   <dependencies>
     <dependency>
       <groupId>io.millrace</groupId>
@@ -50,13 +47,11 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-classes</artifactId>
-      <version>${tcnative.version}</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-boringssl-static</artifactId>
-      <version>${tcnative.version}</version>
       <classifier>linux-x86_64</classifier>
       <scope>runtime</scope>
       <exclusions>
@@ -69,7 +64,6 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-boringssl-static</artifactId>
-      <version>${tcnative.version}</version>
       <classifier>linux-aarch_64</classifier>
       <scope>runtime</scope>
       <exclusions>
@@ -98,7 +92,6 @@
               <outputDirectory>${project.build.directory}/lib</outputDirectory>
               <!-- A jar of ours keeps its name when its classes change. -->
               <overWriteSnapshots>true</overWriteSnapshots>
-              <silent>true</silent>
             </configuration>
           </execution>
         </executions>

@@ -15,8 +15,7 @@
   <properties>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <!-- Tests with brokers in their JVM wait more than they work. -->
-    <test.forks>4</test.forks>
+    <test.forks>${large.forks}</test.forks>
   </properties>
 
   <dependencies>
@@ -120,6 +119,13 @@
         </property>
       </activation>
       <dependencies>
+        <dependency>
+          <groupId>io.millrace</groupId>
+          <artifactId>millrace-cli</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>io.millrace</groupId>
           <artifactId>millrace-broker-metadata</artifactId>

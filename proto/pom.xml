@@ -41,7 +41,6 @@
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
-      <version>${netty.version}</version>
       <optional>true</optional>
     </dependency>
     <!-- Optional: creates certificates. The Java client does not. -->
@@ -79,6 +78,16 @@
             </configuration>
           </execution>
         </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <configuration>
+          <compilerArgs combine.children="append">
+            <!-- The code that protoc generates for a oneof falls through cases. -->
+            <arg>-Xlint:-fallthrough</arg>
+          </compilerArgs>
+        </configuration>
       </plugin>
     </plugins>
   </build>

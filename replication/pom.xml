@@ -19,7 +19,6 @@
   </modules>
 
   <properties>
-    <!-- These tests wait for elections and disks most of the time. -->
-    <test.forks>4</test.forks>
+    <test.forks>${large.forks}</test.forks>
   </properties>
 </project>

@@ -126,6 +126,9 @@
             </goals>
             <configuration>
               <reportsDirectory>${project.build.directory}/surefire-${test.reports}-4</reportsDirectory>
+              <systemPropertyVariables>
+                <millrace.cost-files>${project.build.directory}/surefire-${test.reports}-4/COST-</millrace.cost-files>
+              </systemPropertyVariables>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
@@ -136,16 +139,51 @@
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-starter-web</artifactId>
                   <version>${spring-boot-4.version}</version>
+                  <!-- The module's own class path has these libraries, in other versions. -->
+                  <exclusions>
+                    <exclusion>
+                      <groupId>ch.qos.logback</groupId>
+                      <artifactId>*</artifactId>
+                    </exclusion>
+                    <exclusion>
+                      <groupId>com.fasterxml.jackson.core</groupId>
+                      <artifactId>*</artifactId>
+                    </exclusion>
+                    <exclusion>
+                      <groupId>io.micrometer</groupId>
+                      <artifactId>*</artifactId>
+                    </exclusion>
+                    <exclusion>
+                      <groupId>org.slf4j</groupId>
+                      <artifactId>slf4j-api</artifactId>
+                    </exclusion>
+                    <exclusion>
+                      <groupId>org.yaml</groupId>
+                      <artifactId>*</artifactId>
+                    </exclusion>
+                  </exclusions>
                 </additionalClasspathDependency>
                 <additionalClasspathDependency>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-health</artifactId>
                   <version>${spring-boot-4.version}</version>
+                  <exclusions>
+                    <exclusion>
+                      <groupId>io.micrometer</groupId>
+                      <artifactId>*</artifactId>
+                    </exclusion>
+                  </exclusions>
                 </additionalClasspathDependency>
                 <additionalClasspathDependency>
                   <groupId>org.springframework.boot</groupId>
                   <artifactId>spring-boot-test</artifactId>
                   <version>${spring-boot-4.version}</version>
+                  <exclusions>
+                    <exclusion>
+                      <groupId>io.micrometer</groupId>
+                      <artifactId>*</artifactId>
+                    </exclusion>
+                  </exclusions>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>

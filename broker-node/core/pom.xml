@@ -12,6 +12,10 @@
   <name>Millrace broker core</name>
   <description>Produce, fetch, groups, queues, transactions and operations, for all protocols.</description>
 
+  <properties>
+    <test.forks>${large.forks}</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.millrace</groupId>

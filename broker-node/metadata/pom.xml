@@ -12,6 +12,10 @@
   <name>Millrace broker metadata</name>
   <description>Names, access rules, settings, and the replicated image of the cluster.</description>
 
+  <properties>
+    <test.forks>${large.forks}</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.millrace</groupId>

@@ -9,6 +9,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
+@FullStage
 final class AmqpSettingsTest {
     @Test
     void clientsAndNewQueuesFollowTheSettings(@TempDir Path directory) throws Exception {

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.DefaultConsumer;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Arguments and properties that are defaults, invalid, or not supported. None of them closes the connection. */
+@FullStage
 final class ArgumentsTest extends BrokerFixture {
     private static final Map<String, Object> DEFAULTS = Map.of(
             "x-queue-type", "classic",

@@ -8,6 +8,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Method;
+import io.millrace.testing.FullStage;
 import io.netty.buffer.ByteBufUtil;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Clients that break the protocol: each gets the protocol's error, and the broker continues to serve others. */
+@FullStage
 final class BadClientTest extends BrokerFixture {
     private static final String GREETING = "AMQP\0\0\u0009\u0001";
 

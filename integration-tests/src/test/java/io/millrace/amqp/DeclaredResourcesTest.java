@@ -27,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The setting {@code definitions.file}. */
+@FullStage
 class DeclaredResourcesTest {
     private static final String FILE = """
             {'vhosts':[{'name':'prod/eu','default_queue_type':'quorum'}],
@@ -134,7 +135,6 @@ class DeclaredResourcesTest {
     }
 
     @Test
-    @FullStage
     void aSecuredBrokerNeedsNoUserButAnImportNeedsPermissions() throws IOException {
         try (SecuredAmqp secured = new SecuredAmqp(directory, setting(FILE, StandardCharsets.UTF_8));
                 MillraceClient eve = secured.connect("", secured.user("eve"))) {
@@ -159,7 +159,6 @@ class DeclaredResourcesTest {
     }
 
     @Test
-    @FullStage
     void allBrokersStartWithTheFileAtOnceAndOneRestarts() throws IOException {
         try (TestCluster cluster = TestCluster.of(directory, 3, setting(FILE, StandardCharsets.UTF_8))) {
             cluster.startAll();

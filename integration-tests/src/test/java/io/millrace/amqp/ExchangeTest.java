@@ -14,6 +14,7 @@ import com.rabbitmq.client.Return;
 import io.millrace.client.Consumer;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Exchanges, bindings, dead letters and limits, used by RabbitMQ's own Java client. */
+@FullStage
 final class ExchangeTest extends BrokerFixture {
     private static final int SECONDS = 30;
 

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(90)
+@FullStage
 final class FinishedMessagesTest {
     @Test
     void finishedMessagesGiveWayBeforeTheDiskIsFullAndUnfinishedOnesStay(@TempDir Path directory) throws Exception {
@@ -27,7 +28,6 @@ final class FinishedMessagesTest {
     }
 
     @Test
-    @FullStage
     void finishedMessagesGiveWayBeforeTheirNamespaceIsFull(@TempDir Path directory) throws Exception {
         assertOnlyFinishedMessagesGiveWay(directory, (broker, client) -> {
             String topic = client.admin().listTopics().get(0).name();
@@ -40,7 +40,6 @@ final class FinishedMessagesTest {
     }
 
     @Test
-    @FullStage
     void anUnackedMessageDoesNotRetainLaterAckedOnes(@TempDir Path directory) throws Exception {
         try (AmqpBroker broker = AmqpBroker.start(directory);
                 Connection connection = broker.clients().newConnection();

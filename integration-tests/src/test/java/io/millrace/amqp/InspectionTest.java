@@ -9,6 +9,7 @@ import io.millrace.client.MillraceException;
 import io.millrace.client.Quotas;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.MessageRequest;
+import io.millrace.testing.FullStage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
+@FullStage
 final class InspectionTest extends InspectionCases {
     private static AmqpBroker broker;
 

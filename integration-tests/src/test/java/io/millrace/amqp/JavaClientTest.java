@@ -11,6 +11,7 @@ import com.rabbitmq.client.DeliverCallback;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
 import com.rabbitmq.client.Return;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** RabbitMQ's own Java client, against a broker. */
+@FullStage
 final class JavaClientTest extends BrokerFixture {
     private static final int SECONDS = 30;
 

@@ -2,12 +2,14 @@ package io.millrace.amqp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.testing.FullStage;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Before a cluster requires logins, its operators must know which clients have none. */
+@FullStage
 final class MissingLoginTest {
     @TempDir
     Path directory;

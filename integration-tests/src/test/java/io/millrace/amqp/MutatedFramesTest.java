@@ -16,6 +16,7 @@ import io.millrace.amqp.wire.AmqpFrameReader;
 import io.millrace.amqp.wire.ClientMethod;
 import io.millrace.amqp.wire.Properties;
 import io.millrace.amqp.wire.SaslCredentials;
+import io.millrace.testing.FullStage;
 import io.millrace.testing.Seeds;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Mutations of a valid conversation get an error of the protocol or a closed connection, in bounded time and memory. */
 @Timeout(60)
+@FullStage
 final class MutatedFramesTest {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     private static final int[] EXTREMES = {0, 1, -1, 0xFF, 0xFFFF, 131_064, Integer.MAX_VALUE, Integer.MIN_VALUE};

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Dead letters reach their target, in order, however their queue ends. */
 @Timeout(240)
+@FullStage
 final class QueueEndTest {
     private static final int COUNT = 1_200;
 
@@ -92,7 +93,6 @@ final class QueueEndTest {
 
     @ParameterizedTest
     @CsvSource({"x-max-length, 1, maxlen", "x-message-ttl, 0, expired", "x-delivery-limit, 0, delivery_limit"})
-    @FullStage
     void messagesBeyondALimitOutliveTheirQueue(
             String argument, int value, String reason, @Shared TestBroker broker, @UniqueName String name)
             throws Exception {
@@ -127,7 +127,6 @@ final class QueueEndTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"queue", "both", "topic"})
-    @FullStage
     void aNativeQueuePassesOnItsLetters(String deleted, @Shared TestBroker broker, @UniqueName String name)
             throws Exception {
         try (DeadLetterFixture rig = new DeadLetterFixture(broker, name)) {
@@ -213,7 +212,6 @@ final class QueueEndTest {
     }
 
     @Test
-    @FullStage
     void lettersWithoutATargetSurviveARestartWhileTheNameIsFree(@TempDir Path directory) throws Exception {
         String topic;
         try (AmqpBroker broker = AmqpBroker.start(directory);
@@ -237,7 +235,6 @@ final class QueueEndTest {
     }
 
     @Test
-    @FullStage
     void onlyForceDiscardsLettersThatNoTargetTakes(@Shared TestBroker broker, @UniqueName String name)
             throws Exception {
         try (DeadLetterFixture rig = new DeadLetterFixture(broker, name)) {
@@ -259,7 +256,6 @@ final class QueueEndTest {
     }
 
     @Test
-    @FullStage
     void pendingLettersAndPoliciesSurviveAMoveAndARestore(@TempDir Path directory) throws Exception {
         String[] settings = {
             "storage.shards=2",

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** When queues and their messages end, on one broker. */
 @Timeout(60)
+@FullStage
 final class QueueLifeTest extends BrokerFixture {
     private void publish(String queue, AMQP.BasicProperties.Builder properties, int count) throws Exception {
         for (int i = 0; i < count; i++) {
@@ -120,7 +121,6 @@ final class QueueLifeTest extends BrokerFixture {
 
     /** They are more than the leader reads ahead, and expire after it would have let the queue rest. */
     @Test
-    @FullStage
     void messagesExpireWithoutConsumers() throws Exception {
         channel.queueDeclare("expiring", true, false, false, null);
         publish("expiring", new AMQP.BasicProperties.Builder().expiration("8000"), 12_000);

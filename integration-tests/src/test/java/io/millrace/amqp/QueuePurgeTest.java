@@ -9,6 +9,7 @@ import com.rabbitmq.client.GetResponse;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.StartAt;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** A purge drops the ready messages, and leaves the unacked ones alone. */
 @Timeout(90)
+@FullStage
 final class QueuePurgeTest extends BrokerFixture {
     private void publish(String queue, String... bodies) throws Exception {
         for (String body : bodies) {

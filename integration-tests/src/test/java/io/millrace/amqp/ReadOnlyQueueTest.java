@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
+import io.millrace.testing.FullStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
+@FullStage
 final class ReadOnlyQueueTest extends BrokerFixture {
     private static final long PATIENCE_MILLIS = TimeUnit.SECONDS.toMillis(60);
 

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.DefaultConsumer;
+import io.millrace.testing.FullStage;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
 /** When a client has the reply to a method, the method has had all its effects. */
+@FullStage
 final class ReplyAfterEffectTest extends BrokerFixture {
     private static final int ROUNDS = 5;
 

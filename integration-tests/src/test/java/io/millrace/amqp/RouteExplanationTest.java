@@ -15,6 +15,7 @@ import io.millrace.management.ImportReport;
 import io.millrace.management.QueueDefinition;
 import io.millrace.management.RouteReport;
 import io.millrace.management.RouteReport.Outcome;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Route tests and import previews predict what publishing and importing do. */
+@FullStage
 class RouteExplanationTest {
     private static TestBroker broker;
     private static MillraceClient client;

@@ -19,6 +19,7 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.Quotas;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A namespace with a quota leaves a part of the cluster's limits to the others. */
 @Timeout(120)
+@FullStage
 final class TenantSharesTest {
     private static AmqpBroker broker;
     private static MillraceClient free;

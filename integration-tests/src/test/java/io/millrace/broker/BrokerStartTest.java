@@ -8,6 +8,7 @@ import io.millrace.broker.frontend.OpenPort;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.testing.FreePorts;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Starts that must fail: each with its code, and with everything undone. */
+@FullStage
 final class BrokerStartTest {
     @TempDir
     Path directory;

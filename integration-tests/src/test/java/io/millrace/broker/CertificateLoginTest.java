@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.TestCertificates;
+import io.millrace.testing.FullStage;
 import io.millrace.tls.Identity;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.AlterUserRequest;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users that log in with a certificate. */
+@FullStage
 final class CertificateLoginTest {
     @TempDir
     static Path directory;

@@ -315,7 +315,13 @@ final class ClusterLifeTest {
         try (TestCluster cluster = TestCluster.of(directory, 3)) {
             cluster.startAll();
             cluster.awaitReady();
-            cluster.awaitLeadersInPlace();
+            for (int at : cluster.ids()) {
+                Awaitility.await("broker " + at + " sees the preferred leaders")
+                        .atMost(Duration.ofSeconds(100))
+                        .until(() -> cluster.describe(at).getShardsList().stream()
+                                .allMatch(shard -> shard.getLeader()
+                                        == shard.getReplicas(0).getBroker()));
+            }
         }
     }
 }

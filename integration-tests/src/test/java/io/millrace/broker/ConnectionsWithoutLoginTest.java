@@ -9,6 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.WhoAmIRequest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The gRPC and HTTP ports of a secured broker share one limit for connections without a login. */
+@FullStage
 final class ConnectionsWithoutLoginTest {
     /** Shorter than the time after which a connection without a login is closed in any case. */
     private static final Duration SOON = Duration.ofSeconds(8);

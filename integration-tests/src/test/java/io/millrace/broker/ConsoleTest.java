@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.FetchServiceGrpc;
 import io.millrace.v1.GroupServiceGrpc;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** The console's pages and its JSON, by a real broker. */
+@FullStage
 class ConsoleTest {
     private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
 import io.millrace.v1.AlterQueueRequest;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A setting that moves messages to a dead-letter topic needs READ on their source and WRITE on that topic. */
+@FullStage
 final class DeadLetterRightsTest {
     private static void alter(QueueServiceBlockingStub as, QueueSettings.Builder settings) {
         var unused = as.alterQueue(AlterQueueRequest.newBuilder()

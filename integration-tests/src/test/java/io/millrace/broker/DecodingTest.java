@@ -26,6 +26,7 @@ import io.millrace.schemas.format.SchemaType;
 import io.millrace.schemas.registry.SchemaCatalog;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.state.SchemaSource;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.BrowseQueueRequest;
 import io.millrace.v1.BrowseQueueResponse;
 import io.millrace.v1.DecodedData;
@@ -58,6 +59,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
+@FullStage
 final class DecodingTest {
     private static final String ORDER = """
             {"type": "record", "name": "Order", "fields": [{"name": "city", "type": "string"}, {"name": "id", "type": "long"}]}""";

@@ -12,6 +12,7 @@ import io.grpc.Status;
 import io.millrace.broker.access.TokenText;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.tls.TrustManagers;
+import io.millrace.testing.FullStage;
 import io.millrace.tls.Pem;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.ListTokensRequest;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A call that began with a valid token does not run if its request arrives after the token has ended. */
+@FullStage
 final class DelayedRequestTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

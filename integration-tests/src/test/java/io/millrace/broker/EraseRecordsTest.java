@@ -9,6 +9,7 @@ import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.fixture.FirstSegment;
 import io.millrace.broker.fixture.TestCluster;
+import io.millrace.it.load.Pace;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
@@ -41,6 +42,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -162,7 +164,8 @@ final class EraseRecordsTest {
 
             AtomicBoolean isErased = new AtomicBoolean();
             CompletableFuture<Void> readers = CompletableFuture.runAsync(() -> {
-                while (!isErased.get()) {
+                BooleanSupplier isDue = Pace.of(() -> !isErased.get());
+                while (isDue.getAsBoolean()) {
                     assertThat(read(cluster).keySet()).containsAll(latest.keySet());
                 }
             });

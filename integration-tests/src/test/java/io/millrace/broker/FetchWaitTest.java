@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ClaimPart;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.ErrorCode;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Readers that wait: woken by what is applied, never answered early, cut short by a stop. */
+@FullStage
 final class FetchWaitTest {
     @TempDir
     static Path directory;

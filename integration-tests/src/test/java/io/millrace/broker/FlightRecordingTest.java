@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A flight recording contains the events that docs/operate/monitoring.md describes. */
+@FullStage
 final class FlightRecordingTest {
     /** The recording also has the elections of the idle shared cluster in this JVM, whose brokers are 1 to 3. */
     private static final int BROKER = 7;

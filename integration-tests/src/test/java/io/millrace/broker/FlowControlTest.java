@@ -9,6 +9,7 @@ import io.grpc.stub.ClientResponseObserver;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchServiceGrpc;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Consumers that stop reading hold a bounded number of bytes and nobody else up. */
+@FullStage
 final class FlowControlTest {
     private static final int BATCH_BYTES = 1 << 20;
     private static final int BATCHES = 24;

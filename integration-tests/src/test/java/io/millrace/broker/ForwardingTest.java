@@ -13,6 +13,7 @@ import io.grpc.stub.StreamObserver;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
+import io.millrace.it.load.Pace;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.testing.FullStage;
@@ -67,6 +68,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -77,6 +79,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A client that reaches one broker of three uses all partitions, whoever leads them. */
+@FullStage
 final class ForwardingTest {
     private static final int PARTITIONS = 6;
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -452,7 +455,6 @@ final class ForwardingTest {
     }
 
     @Test
-    @FullStage
     void aLongWaitEndsWithWhatAnyLeaderGets(@Shared TestCluster cluster) {
         spread(cluster, "t");
         long[] next = new long[PARTITIONS];
@@ -487,7 +489,6 @@ final class ForwardingTest {
     }
 
     @Test
-    @FullStage
     void whatWaitsElsewhereDoesNotHoldUpAStop() {
         try (TestCluster cluster = TestCluster.start(directory, 3, "stop.grace=60s")) {
             spread(cluster, "t");
@@ -504,7 +505,6 @@ final class ForwardingTest {
     }
 
     @Test
-    @FullStage
     void aLeaderStopsAndNothingAcknowledgedIsLost(@Shared TestCluster cluster) throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(PARTITIONS);
         try {
@@ -513,7 +513,7 @@ final class ForwardingTest {
             List<Writer> writers = new ArrayList<>();
             List<CompletableFuture<Void>> done = new ArrayList<>();
             for (int partition = 0; partition < PARTITIONS; partition++) {
-                Writer writer = new Writer(cluster.broker(1), partition, isOver);
+                Writer writer = new Writer(cluster.broker(1), partition, Pace.of(() -> !isOver.get()));
                 writers.add(writer);
                 done.add(CompletableFuture.runAsync(writer, threads));
             }
@@ -615,13 +615,13 @@ final class ForwardingTest {
     private static final class Writer implements Runnable {
         private final TestBroker broker;
         private final int partition;
-        private final AtomicBoolean isOver;
+        private final BooleanSupplier isDue;
         private final AtomicInteger acknowledged = new AtomicInteger();
 
-        private Writer(TestBroker broker, int partition, AtomicBoolean isOver) {
+        private Writer(TestBroker broker, int partition, BooleanSupplier isDue) {
             this.broker = broker;
             this.partition = partition;
-            this.isOver = isOver;
+            this.isDue = isDue;
         }
 
         @Override
@@ -630,7 +630,7 @@ final class ForwardingTest {
                     .openProducer(OpenProducerRequest.getDefaultInstance())
                     .getProducerId();
             try (TestCall<ProduceRequest, ProduceResponse> writer = produce(broker)) {
-                while (!isOver.get()) {
+                while (isDue.getAsBoolean()) {
                     int sequence = acknowledged.get();
                     BatchBuilder builder = new BatchBuilder(64);
                     builder.append(1, null, Integer.toString(sequence).getBytes(StandardCharsets.UTF_8));
@@ -654,7 +654,6 @@ final class ForwardingTest {
     }
 
     @Test
-    @FullStage
     void aSlowReaderHoldsLittle() throws Exception {
         try (TestCluster cluster = TestCluster.start(directory, 3, "limits.bytes-in-flight=32MiB")) {
             Map<Integer, Integer> leaders = spread(cluster, "t");
@@ -706,7 +705,6 @@ final class ForwardingTest {
     }
 
     @Test
-    @FullStage
     void brokersThatForwardToEachOtherDoNotWaitForEachOthersMemory() throws Exception {
         try (TestCluster cluster = TestCluster.start(directory, 3, "limits.bytes-in-flight=8MiB")) {
             Map<Integer, Integer> partitionOf = new TreeMap<>();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ClaimPart;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.DeleteGroupRequest;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A program that makes topics or groups without end is stopped by a limit, and what is there keeps working. */
+@FullStage
 class FullClusterTest {
     @TempDir
     static Path directory;

@@ -7,6 +7,7 @@ import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ErrorCode;
 import io.millrace.v1.GroupServiceGrpc;
 import io.millrace.v1.JoinRequest;
@@ -19,6 +20,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 /** A group whose coordinator goes away. */
+@FullStage
 class GroupFailoverTest {
     private static final String GROUP = "billing";
 

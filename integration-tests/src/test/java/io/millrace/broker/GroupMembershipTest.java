@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ClaimPart;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.DeleteGroupRequest;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members of a group and what people do with it, by plain stubs alone. */
+@FullStage
 class GroupMembershipTest {
     private static final String GROUP = "billing";
     private static final int RECORDS = 10;

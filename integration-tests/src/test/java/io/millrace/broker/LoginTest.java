@@ -11,6 +11,7 @@ import io.grpc.stub.MetadataUtils;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.internal.v1.OnBehalf;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
 import io.millrace.v1.AccessServiceGrpc;
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Users, tokens and logins of a broker that requires them. */
+@FullStage
 final class LoginTest {
     private static final String PASSWORD = "correct horse battery";
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The machine determines the shards of a new cluster only. */
+@FullStage
 class MachineSizesTest {
     private static final Machine SMALL = Machine.of(1, 256L << 20);
     private static final Machine MEDIUM = Machine.of(8, 1L << 30);
@@ -34,7 +35,6 @@ class MachineSizesTest {
     }
 
     @Test
-    @FullStage
     void brokersOfDifferentSizesFormRestartAndJoinWithOneNumberOfShards() {
         try (TestCluster cluster = TestCluster.of(directory, 3)) {
             List.of(start(cluster, 1, LARGE), start(cluster, 2, MEDIUM), start(cluster, 3, LARGE))

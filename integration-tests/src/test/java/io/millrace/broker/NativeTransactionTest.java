@@ -24,6 +24,7 @@ import io.millrace.client.TransactionAdmin;
 import io.millrace.client.Transactions;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
 import io.millrace.v1.CommitPart;
@@ -60,6 +61,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Transactions of the Java client, on a broker with two shards and logins. */
 @Timeout(120)
+@FullStage
 final class NativeTransactionTest {
     private static final Duration POLL = Duration.ofMillis(100);
     private static final Duration LONG = Duration.ofMinutes(10);

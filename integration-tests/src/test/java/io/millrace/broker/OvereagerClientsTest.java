@@ -11,6 +11,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.DescribeTopicRequest;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients that ask for more than they take: the broker bounds what it keeps for them, and serves the others. */
+@FullStage
 class OvereagerClientsTest {
     private static final int TOPICS = 24;
     private static final int PARTITIONS = 1_000;

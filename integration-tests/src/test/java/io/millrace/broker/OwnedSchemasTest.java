@@ -17,6 +17,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.StartAt;
 import io.millrace.management.DefinitionsScope;
+import io.millrace.testing.FullStage;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Only the registry changes the records of the topic that it owns. */
 @Timeout(180)
+@FullStage
 final class OwnedSchemasTest {
     private static final String TOPIC = SchemasTopic.NAME;
 

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.DeliveryReason;
 import io.millrace.v1.DescribeGroupRequest;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Who shows a page at a time gets a page at a time, however much there is. */
+@FullStage
 class PagedAnswersTest {
     private static TestBroker broker;
 

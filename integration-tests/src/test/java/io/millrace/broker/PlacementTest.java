@@ -13,6 +13,7 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.replica.PlacementUpdate;
+import io.millrace.it.load.Pace;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.BrokerChange;
@@ -38,6 +39,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -46,6 +48,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replicas move to where they are to be: a fourth broker comes, one leaves, one comes back without its disk. */
+@FullStage
 final class PlacementTest {
     @TempDir
     Path directory;
@@ -141,14 +144,15 @@ final class PlacementTest {
 
         private void run() {
             int next = 0;
-            while (!isStopping.get()) {
+            BooleanSupplier isDue = Pace.of(() -> !isStopping.get());
+            while (isDue.getAsBoolean()) {
                 int leader = cluster.leader(1, topic, 0);
                 if (!cluster.running().containsKey(leader)) {
                     continue;
                 }
                 try (ProduceCall call = new ProduceCall(cluster.broker(leader))) {
                     boolean isTaken = true;
-                    while (isTaken && !isStopping.get()) {
+                    while (isTaken && isDue.getAsBoolean()) {
                         String value = "r" + next++;
                         var result = call.send(ProduceFetchTest.batch(topic.getName(), 0, value))
                                 .getResults(0);
@@ -181,7 +185,6 @@ final class PlacementTest {
     }
 
     @Test
-    @FullStage
     void aFourthBrokerGetsItsShareUnderLoadAndIsDrainedAndRemoved() throws IOException {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             TopicDescription topic = cluster.broker(1).createTopic("flights", 3);
@@ -234,7 +237,6 @@ final class PlacementTest {
 
     /** What leads the metadata by now was not there when the cluster began, and is no seed. */
     @Test
-    @FullStage
     void aBrokerJoinsWhereTheSeedsLeadNothingAnyMore() {
         try (TestCluster cluster = TestCluster.start(directory, 1)) {
             cluster.join(2);
@@ -251,7 +253,6 @@ final class PlacementTest {
 
     /** Else it neither gets payload from them nor sends them any, until the metadata happens to change. */
     @Test
-    @FullStage
     void aBrokerThatStartsAgainHasStreamsToThoseThatCameAfterTheBeginning() {
         // The system could give a port that it has chosen to another socket while the broker is down.
         String samePort = "listen.port=" + FreePorts.take(1).get(0);
@@ -271,7 +272,6 @@ final class PlacementTest {
     }
 
     @Test
-    @FullStage
     void aDeadBrokerIsReplaced() {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             TopicDescription topic = cluster.broker(1).createTopic("flights", 1);
@@ -303,7 +303,6 @@ final class PlacementTest {
     }
 
     @Test
-    @FullStage
     void aBrokerThatLostItsDirectoryGetsItsReplicasAgain() throws IOException {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             TopicDescription topic = cluster.broker(1).createTopic("flights", 1);
@@ -326,7 +325,6 @@ final class PlacementTest {
 
     /** What a replica does that waits for a payload which nobody has. */
     @Test
-    @FullStage
     void aReplicaThatIsOpenedAnewGoesOn() {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             TopicDescription topic = cluster.broker(1).createTopic("flights", 1);
@@ -354,7 +352,6 @@ final class PlacementTest {
     }
 
     @Test
-    @FullStage
     void aReplicationThatNoRespondingBrokerCanCompleteIsRefused() {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             SetReplicationRequest three =

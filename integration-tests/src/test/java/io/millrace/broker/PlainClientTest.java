@@ -21,6 +21,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ClaimPart;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CommitPart;
@@ -54,6 +55,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** What a client of any language does, with nothing but generated stubs. */
+@FullStage
 final class PlainClientTest {
     private static TestBroker broker;
 

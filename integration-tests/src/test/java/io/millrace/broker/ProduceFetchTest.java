@@ -9,6 +9,7 @@ import io.millrace.record.BatchReader;
 import io.millrace.record.Compression;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.LogRecord;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The path of a record through a real broker: made into a batch, appended by a stream, fetched by a stream, also after a restart. */
+@FullStage
 final class ProduceFetchTest {
     @TempDir
     Path directory;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.host.DataDirectory.ShardPaths;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.DescribeClusterRequest;
 import io.millrace.v1.DescribeClusterResponse;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A data shard whose files are damaged is quarantined, the rest serves, and whoever looks is told. */
+@FullStage
 final class QuarantineTest {
     @TempDir
     Path directory;

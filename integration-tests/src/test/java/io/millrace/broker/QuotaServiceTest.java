@@ -16,6 +16,7 @@ import io.millrace.broker.quota.QuotaAdmin;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Quotas;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AlterQuotasRequest;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.PublishRecord;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Quotas at the gRPC port of one secured broker. */
+@FullStage
 final class QuotaServiceTest {
     @TempDir
     static Path directory;

@@ -15,6 +15,7 @@ import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.scale.ReassignmentChanges;
 import io.millrace.broker.reassign.Reassignments;
 import io.millrace.replication.shard.Shard;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.BalanceServiceGrpc;
 import io.millrace.v1.MoveTopicRequest;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Reassignments between the two shards of a standalone broker. */
 @Timeout(180)
+@FullStage
 final class ReassignmentsTest {
     @Test
     void aReassignmentInReplayedMetadataIsNotRepeated(@TempDir Path directory) {

@@ -3,18 +3,17 @@ package io.millrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.replication.state.Partition;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.TopicDescription;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Records expire in a cluster: where a partition begins is equal on all replicas, whoever leads. */
 @FullStage
@@ -22,32 +21,30 @@ final class RetentionClusterTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Test
-    void replicasAgreeWhereAPartitionBeginsWhoeverLeads(@TempDir Path directory) {
-        try (TestCluster cluster = TestCluster.start(directory, 3)) {
-            TopicDescription topic = cluster.broker(1)
-                    .admin()
-                    .createTopic(CreateTopicRequest.newBuilder()
-                            .setName("ticks")
-                            .setPartitions(1)
-                            .putConfig("retention.millis", "1000")
-                            .build())
-                    .getTopic();
-            int shard = topic.getPartitions(0).getShard();
-            long last = 0;
-            for (int round = 0; round < 3; round++) {
-                for (int i = 0; i < 3; i++) {
-                    produce(cluster, topic);
-                }
-                last = awaitAllExpired(cluster, shard, last);
-                int leader = leader(cluster, topic);
-                cluster.stop(leader);
-                assertThat(awaitAllExpired(cluster, shard, 0)).isGreaterThanOrEqualTo(last);
-                cluster.start(leader);
-                cluster.awaitReady();
-                assertThat(awaitAllExpired(cluster, shard, 0)).isGreaterThanOrEqualTo(last);
+    void replicasAgreeWhereAPartitionBeginsWhoeverLeads(@Shared TestCluster cluster) {
+        TopicDescription topic = cluster.broker(1)
+                .admin()
+                .createTopic(CreateTopicRequest.newBuilder()
+                        .setName("ticks")
+                        .setPartitions(1)
+                        .putConfig("retention.millis", "1000")
+                        .build())
+                .getTopic();
+        int shard = topic.getPartitions(0).getShard();
+        long last = 0;
+        for (int round = 0; round < 3; round++) {
+            for (int i = 0; i < 3; i++) {
+                produce(cluster, topic);
             }
-            assertThat(last).isGreaterThanOrEqualTo(9);
+            last = awaitAllExpired(cluster, shard, last);
+            int leader = leader(cluster, topic);
+            cluster.stop(leader);
+            assertThat(awaitAllExpired(cluster, shard, 0)).isGreaterThanOrEqualTo(last);
+            cluster.start(leader);
+            cluster.awaitReady();
+            assertThat(awaitAllExpired(cluster, shard, 0)).isGreaterThanOrEqualTo(last);
         }
+        assertThat(last).isGreaterThanOrEqualTo(9);
     }
 
     private static int leader(TestCluster cluster, TopicDescription topic) {

@@ -17,6 +17,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.CreateNamespaceRequest;
@@ -60,6 +61,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Calls every method of the public API as a user without rights, for names that exist and for others: both are refused
  * with the same words. A method that is in neither table fails the test.
  */
+@FullStage
 final class RightsTest {
     private static final String ID = "\"AAAAAAAAAAAAAAAAAAAAAA==\"";
 

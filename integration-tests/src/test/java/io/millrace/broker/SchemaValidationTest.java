@@ -29,6 +29,7 @@ import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.it.faults.testbed.Records;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.RegisterSchemaRequest;
 import io.millrace.v1.SchemaServiceGrpc;
 import java.util.List;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** A topic with {@code schema.validation=id} stores only values with an ID of its subject. */
 @Timeout(180)
+@FullStage
 final class SchemaValidationTest {
     private static final String TOPIC = "orders";
     private static final Map<String, String> CHECKED = Map.of("schema.validation", "id");

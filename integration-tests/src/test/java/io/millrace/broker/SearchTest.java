@@ -28,6 +28,7 @@ import io.millrace.client.SearchProgress.State;
 import io.millrace.client.Transactions;
 import io.millrace.record.Compression;
 import io.millrace.testing.ByteSearch;
+import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.SubscribedRecord;
@@ -54,6 +55,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
+@FullStage
 final class SearchTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final AtomicInteger NAMES = new AtomicInteger();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
+import io.millrace.it.load.Pace;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.ratis.RatisHost;
 import io.millrace.testing.DiskUse;
@@ -28,6 +29,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -50,7 +52,7 @@ final class ShardCopyTest {
     @TempDir
     Path directory;
 
-    /** The number of acknowledged records. The load has no bound, so the test keeps none of their values. */
+    /** The number of acknowledged records. The test keeps none of their values. */
     private int acknowledged; // of the thread that writes
 
     private boolean write(TestCluster cluster, TopicDescription topic, int count) {
@@ -132,8 +134,9 @@ final class ShardCopyTest {
         Load(TestCluster cluster, TopicDescription topic) {
             thread = new Thread(
                     () -> {
-                        while (!isStopping.get()) {
-                            write(cluster, topic, 5);
+                        BooleanSupplier isDue = Pace.of(() -> !isStopping.get());
+                        while (isDue.getAsBoolean()) {
+                            write(cluster, topic, 1);
                         }
                     },
                     "load");

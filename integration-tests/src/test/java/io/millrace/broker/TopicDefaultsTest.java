@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.config.ConfigException;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AlterTopicConfigRequest;
 import io.millrace.v1.CreateTopicRequest;
 import io.millrace.v1.PartitionStart;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The defaults of new topics, and the limits of the admin service's requests. */
+@FullStage
 final class TopicDefaultsTest {
     private static TestBroker broker;
 

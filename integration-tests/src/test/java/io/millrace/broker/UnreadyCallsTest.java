@@ -8,6 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.AccessServiceGrpc.AccessServiceBlockingStub;
 import io.millrace.v1.AdminServiceGrpc;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A broker that prepares its security counts the clients that it would refuse later. */
+@FullStage
 final class UnreadyCallsTest {
     @TempDir
     Path directory;

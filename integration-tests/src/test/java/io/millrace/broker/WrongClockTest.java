@@ -21,13 +21,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A machine starts with its clock a year ahead: no record expires for it, though its broker leads. */
 @Timeout(180)
+@FullStage
 final class WrongClockTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Time NEXT_YEAR =
             Time.of(InstantSource.offset(InstantSource.system(), Duration.ofDays(365)), System::nanoTime);
 
     @Test
-    @FullStage
     void nothingExpiresWhereTheLeaderHasAWrongClock(@TempDir Path directory) {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             TopicDescription topic = topic(cluster.broker(1));
@@ -37,7 +37,7 @@ final class WrongClockTest {
             cluster.stop(leader);
             cluster.start(leader, NEXT_YEAR);
             cluster.awaitReady();
-            cluster.awaitLeadersInPlace();
+            PreferredLeaders.elect(cluster);
 
             TestBroker wrong = cluster.broker(leader);
             produce(wrong, topic);

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Every command against a real broker: what goes in comes out, and what is wrong ends with the documented exit code and a sentence that helps. */
+@FullStage
 class CliIT {
     private static final int FAILURE = 1;
     private static final int USAGE = 2;
@@ -326,7 +327,6 @@ class CliIT {
     // ---- as processes
 
     @Test
-    @FullStage
     void theLauncherPassesInputOutputAndExitCodes() throws Exception {
         assertThat(ok(cli.launch("", "version")).out()).startsWith("millrace ").contains("\nJava ");
         for (String command : List.of("broker", "inspect")) {
@@ -344,7 +344,6 @@ class CliIT {
     }
 
     @Test
-    @FullStage
     void inspectJudgesADataDirectory() throws Exception {
         Path own = directory.resolve("inspected");
         try (ForkedBroker other = ForkedBroker.in(own).start()) {
@@ -358,7 +357,6 @@ class CliIT {
     }
 
     @Test
-    @FullStage
     void keepsAccentsUnderThePosixLocale() throws IOException {
         ok(cli.run("topic", "create", "accents", "--partitions", "1"));
         try (Program produce = shell("echo Zoë | LC_ALL=POSIX \"$LAUNCHER\" produce accents -f lines -H city=Köln")) {
@@ -368,7 +366,6 @@ class CliIT {
     }
 
     @Test
-    @FullStage
     void failsWhenTheDiskOfItsOutputIsFull() throws IOException {
         Prerequisites.require(Files.exists(Path.of("/dev/full")), "This system has no /dev/full");
         try (Program consume = shell("\"$LAUNCHER\" consume letters > /dev/full")) {

@@ -91,7 +91,6 @@ class ClientListTest {
     void anyBrokerReportsForTheWholeCluster(@TempDir Path directory) throws Exception {
         try (TestCluster cluster = TestCluster.start(directory, 3, LISTENERS);
                 MillraceClient operator = connect(cluster.broker(1), "operator")) {
-            cluster.awaitLeadersInPlace();
             TestBroker third = cluster.broker(3);
             listsAndClosesAllProtocols(operator, third);
             sumsUnroutableMessages(cluster, operator, third);

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Addresses, options and files as new users give them to the command-line tool. */
+@FullStage
 final class CommandInputTest {
     private static final String MARKED = "\uFEFF" + SecuredBroker.PASSWORD;
 
@@ -67,7 +68,6 @@ final class CommandInputTest {
     }
 
     @Test
-    @FullStage
     void aByteOrderMarkIsNoPartOfASecretButLocksNoUserOut() throws IOException {
         try (SecuredBroker secured = new SecuredBroker(directory.resolve("broker"))) {
             TestBroker broker = secured.broker;

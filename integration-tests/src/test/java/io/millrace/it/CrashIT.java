@@ -52,7 +52,7 @@ class CrashIT {
     @Test
     @AlsoNightly
     void acknowledgedRecordsSurviveKillsAtRandomInstants(@TempDir Path directory) throws Exception {
-        ForkedBroker broker = ForkedBroker.in(directory).start();
+        ForkedBroker broker = start(directory);
         try {
             create(broker);
             for (int round = 0; round < ROUNDS; round++) {
@@ -94,7 +94,7 @@ class CrashIT {
     @Test
     @FullStage
     void aProducerThatLivesThroughKillsDoublesNothing(@TempDir Path directory) throws Exception {
-        ForkedBroker broker = ForkedBroker.in(directory).start();
+        ForkedBroker broker = start(directory);
         try {
             create(broker);
             Load load = new Load(broker, 0, 300);
@@ -124,7 +124,7 @@ class CrashIT {
     @Test
     @Nightly
     void readersAndGroupsLiveThroughKills(@TempDir Path directory) {
-        ForkedBroker broker = ForkedBroker.in(directory).start();
+        ForkedBroker broker = start(directory);
         try {
             create(broker);
             SplittableRandom random = new SplittableRandom(SEED);
@@ -148,6 +148,11 @@ class CrashIT {
         } finally {
             broker.close();
         }
+    }
+
+    /** The temporary directory of a small machine may have less free space than the default reserve. */
+    private static ForkedBroker start(Path directory) {
+        return ForkedBroker.in(directory).with("--set=storage.disk-reserve=0B").start();
     }
 
     private static void create(ForkedBroker broker) {

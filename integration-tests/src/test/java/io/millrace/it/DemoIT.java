@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.it.cluster.Installation;
 import io.millrace.it.load.Program;
 import io.millrace.testing.Checkout;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@code ./millrace demo} through the launcher. */
+@FullStage
 final class DemoIT {
     @Test
     void passesItsChecksAndDeletesItsData(@TempDir Path home, @TempDir Path data) throws IOException {

@@ -3,6 +3,7 @@ package io.millrace.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.testing.FullStage;
 import io.millrace.testing.Prerequisites;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +44,7 @@ class LauncherTest {
             case "$*" in
                 *-XshowSettings:system*) echo "    Effective CPU Count: ${CPUS:-2}" >&2 ;;
                 *-XX:ArchiveClassesAtExit*) exec temporary-broker "$@" ;;
-                *) printf '%s\\n' "$@" "charmap=$(locale charmap)" "messages=$(locale | sed -n 's/"//g; s/^LC_MESSAGES=//p')" "profile=${MILLRACE_JVM_PROFILE:-}" "unpacks=${ROCKSDB_SHAREDLIB_DIR:-}" ;;
+                *) printf '%s\\n' "$@" "profile=${MILLRACE_JVM_PROFILE:-}" "unpacks=${ROCKSDB_SHAREDLIB_DIR:-}" ;;
             esac
             """);
         script("bin/getconf", "echo \"${MACHINE_CPUS:-64}\"\n");
@@ -83,17 +84,39 @@ class LauncherTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"LC_ALL,POSIX", "LC_ALL,C", "LANG,xx_XX.UTF-8", "LC_CTYPE,C", "NONE,''"})
-    void givesJavaAnEncodingThatHoldsEveryText(String variable, String value) throws Exception {
-        assertThat(launch(Map.of(variable, value), "topic", "list")).contains("charmap=UTF-8");
+    @ValueSource(
+            strings = {
+                "",
+                "LC_ALL=POSIX",
+                "LC_ALL=C",
+                "LC_CTYPE=C",
+                "LC_CTYPE=UTF-8",
+                "LANG=xx_XX.UTF-8",
+                "LC_ALL=xx_XX.UTF-8 LANG=yy_YY.UTF-8",
+                "LANG=C.UTF-8 LC_TIME=xx_XX.UTF-8",
+                "LC_ALL=C LC_PAPER=xx_XX.UTF-8"
+            })
+    void givesJavaAnEncodingThatHoldsEveryText(String variables) throws Exception {
+        assertThat(propertiesOfTheRealJava(variables)).contains("sun.jnu.encoding = UTF-8");
     }
 
-    @Test
-    void keepsTheLanguageOfMessages() throws Exception {
-        assertThat(launch(Map.of("LANG", "de_DE.ISO-8859-1", "LC_CTYPE", "C"), "topic", "list"))
-                .contains("charmap=UTF-8", "messages=de_DE.ISO-8859-1");
-        assertThat(launch(Map.of("LC_ALL", "de_DE.ISO-8859-1"), "topic", "list"))
-                .contains("charmap=UTF-8", "messages=de_DE.ISO-8859-1");
+    /** {@code .ci/install} installs the German locales. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"LANG=de_DE.ISO-8859-1 LC_CTYPE=C", "LC_ALL=de_DE.ISO-8859-1", "LANG=de_DE.UTF-8 LC_TIME=xx_XX"})
+    @FullStage
+    void keepsTheLanguageOfMessages(String variables) throws Exception {
+        assertThat(propertiesOfTheRealJava(variables)).contains("sun.jnu.encoding = UTF-8", "user.language = de");
+    }
+
+    /** Java falls back to ASCII in more cases than {@code locale charmap} does, so no script can stand in for it. */
+    private List<String> propertiesOfTheRealJava(String variables) throws Exception {
+        script(
+                "runtime/bin/java",
+                "exec '" + System.getProperty("java.home") + "/bin/java' -XshowSettings:properties -version\n");
+        return shell(variables + " ./millrace topic list").stream()
+                .map(String::strip)
+                .toList();
     }
 
     @ParameterizedTest

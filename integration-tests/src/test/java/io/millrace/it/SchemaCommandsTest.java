@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(180)
+@FullStage
 final class SchemaCommandsTest {
     private static final ManualPage PAGE = ManualPage.of("develop/schemas.md");
     private static final String ORDER = PAGE.block("Register a schema", 1);
@@ -108,7 +109,6 @@ final class SchemaCommandsTest {
     }
 
     @Test
-    @FullStage
     void adoptsATopicOfAnotherRegistry() {
         run(0, "topic alter _schemas --set schemas.owner=none");
         run(0, "produce _schemas --format lines --key-separator =", "not=json");
@@ -154,7 +154,6 @@ final class SchemaCommandsTest {
     }
 
     @Test
-    @FullStage
     void splitsLargeRequestsAndResponses() {
         byte[] large = TEA.replace("tea", "x".repeat(800_000)).getBytes(UTF_8);
         List<byte[]> values = new ArrayList<>(Collections.nCopies(6, large));

@@ -93,7 +93,6 @@ class VerifyIT {
     @Test
     void replicasAreEqualWhileTheyAreWrittenAndOneThatRotsIsNamedAndRepaired(@TempDir Path directory) throws Exception {
         try (TestCluster cluster = TestCluster.start(directory, 3, "storage.scrub-rate=0")) {
-            cluster.awaitLeadersInPlace();
             createTopic(cluster, NewTopic.of(TOPIC, 1).replicatedBy(3));
             createTopic(cluster, NewTopic.of("t", 6).replicatedBy(3));
             produce(cluster);
@@ -214,7 +213,6 @@ class VerifyIT {
     @Test
     void theScrubFindsWhatNobodyReads(@TempDir Path directory) throws Exception {
         try (TestCluster cluster = TestCluster.start(directory, 3, "storage.scrub-interval=1s")) {
-            cluster.awaitLeadersInPlace();
             createTopic(cluster, NewTopic.of(TOPIC, 1).replicatedBy(3));
             produce(cluster);
             int follower = cluster.ids().stream()

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a faulty client sends: the connection is closed, and other clients notice nothing. */
+@FullStage
 class BadFrameTest {
     private static final short API_VERSIONS = 18;
 

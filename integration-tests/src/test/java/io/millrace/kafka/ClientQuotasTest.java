@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's admin client sets and describes quotas. */
+@FullStage
 final class ClientQuotasTest {
     private static final String IN = "producer_byte_rate";
     private static final String OUT = "consumer_byte_rate";

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@FullStage
 class DescribeQuorumTest {
     private static final short API = 55;
     private static final String METADATA = "__cluster_metadata";
@@ -82,7 +83,6 @@ class DescribeQuorumTest {
     }
 
     @Test
-    @FullStage
     void reportsAnObserverAStoppedVoterAndALostMajority(@TempDir Path directory) throws Exception {
         try (TestCluster cluster = TestCluster.start(directory, 3, KafkaBroker.withListener())) {
             cluster.stop(3);

@@ -51,6 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Incremental fetch sessions, in Kafka's protocol and in the Java client. */
 @Timeout(120)
+@FullStage
 final class FetchSessionsTest {
     private static final String INCREMENTAL = "millrace_fetch_incremental_total{protocol=\"grpc\"}";
 
@@ -223,7 +224,6 @@ final class FetchSessionsTest {
     }
 
     @Test
-    @FullStage
     void aSessionKeepsToTheQuotaAndLosesAnIdlePartitionWithItsRule(@TempDir Path directory) throws Exception {
         try (SecuredKafka secured = new SecuredKafka(directory)) {
             secured.user("ann", true);

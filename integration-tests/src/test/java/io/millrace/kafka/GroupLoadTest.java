@@ -14,6 +14,7 @@ import io.millrace.kafka.group.state.ClassicGroup;
 import io.millrace.kafka.group.state.KafkaGroup;
 import io.millrace.kafka.metrics.Rebalances;
 import io.millrace.replication.shard.Shard;
+import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A new coordinator loads the stored Kafka groups. Each test starts one on the shards of a running broker. */
+@FullStage
 class GroupLoadTest {
     private static final String GROUP = "stored";
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

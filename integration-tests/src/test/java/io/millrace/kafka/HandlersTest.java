@@ -22,6 +22,7 @@ import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.kafka.metrics.ApiTimes;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
+import io.millrace.testing.FullStage;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
@@ -47,6 +48,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Responses to single requests, also with outdated metadata, lost leaders and unreachable brokers. */
+@FullStage
 class HandlersTest {
     private static KafkaBroker broker;
     private static Core core;

@@ -12,6 +12,7 @@ import io.millrace.internal.v1.LinkQuery;
 import io.millrace.internal.v1.QueueRow;
 import io.millrace.internal.v1.TopicDetails;
 import io.millrace.kafka.api.message.LinkFields;
+import io.millrace.testing.FullStage;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Sends the requests of another cluster's link, as a user who may read one topic and one of its queues. */
 @Timeout(120)
+@FullStage
 final class LinkRequestsTest {
     private static final short VERSION = 12;
 

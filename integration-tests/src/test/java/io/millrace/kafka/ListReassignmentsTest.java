@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.fixture.Reassigner;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+@FullStage
 final class ListReassignmentsTest {
     /** At the broker's copy rate, the reassignment would take four minutes. */
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.testing.FreePorts;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The addresses that clients are told, the limit of connections, and the metrics that alerts use. */
+@FullStage
 class ListenerTest {
     private static final Pattern METRIC = Pattern.compile("millrace_kafka_[a-z_]+");
 

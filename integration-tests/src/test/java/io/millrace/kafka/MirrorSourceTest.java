@@ -23,6 +23,7 @@ import io.millrace.mirror.source.SourceTopic;
 import io.millrace.record.BatchValidator;
 import io.millrace.replication.state.Retention;
 import io.millrace.testing.FreePorts;
+import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
 import java.io.IOException;
 import java.io.Writer;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A link's client against a broker with TLS and logins. */
+@FullStage
 class MirrorSourceTest {
     private static final String SECRET = "hunter2-secret";
     private static final SourcePartition ORDERS = new SourcePartition("orders", 0);

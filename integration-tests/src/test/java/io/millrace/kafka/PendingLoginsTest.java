@@ -2,6 +2,7 @@ package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.testing.FullStage;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Connections without a login do not keep out clients that have one. */
+@FullStage
 final class PendingLoginsTest {
     @TempDir
     Path directory;

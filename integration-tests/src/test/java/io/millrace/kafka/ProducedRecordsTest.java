@@ -9,6 +9,7 @@ import io.millrace.kafka.fault.KafkaError;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.Timeout;
 /** What Produce accepts and refuses, and what a search by time finds afterwards. */
 @Timeout(120)
 @SuppressWarnings("NullAway.Init")
+@FullStage
 class ProducedRecordsTest {
     private static final int LAST_OFFSET_DELTA = 23;
     private static final int BASE_TIMESTAMP = 27;

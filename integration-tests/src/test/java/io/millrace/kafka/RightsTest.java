@@ -2,6 +2,7 @@ package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.testing.FullStage;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Calls every API that the listener announces as a user without rights, for names and ids that exist and for others: the
  * responses are equal. An API that is in no table fails the test: add it.
  */
+@FullStage
 final class RightsTest {
     private static final short API_VERSIONS = 18;
     private static final short HANDSHAKE = 17;

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Share groups with Kafka's share consumer and admin client. */
+@FullStage
 class ShareGroupClientTest {
     private static KafkaBroker broker;
 
@@ -150,7 +151,6 @@ class ShareGroupClientTest {
     }
 
     @Test
-    @FullStage
     void aLockCanBeRenewed() throws Exception {
         try (var group = new ShareClients(broker.clientConfig(), 1)) {
             group.send(1);
@@ -162,7 +162,6 @@ class ShareGroupClientTest {
     }
 
     @Test
-    @FullStage
     void aNewGroupStartsAtTheEndAndReceivesOnlyCommittedRecords() throws Exception {
         try (var group = new ShareClients(broker.clientConfig(), 1);
                 var producer = new TransactionClients(broker.clientConfig()).producer(group.name)) {

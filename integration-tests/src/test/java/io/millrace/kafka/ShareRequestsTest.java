@@ -43,6 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Single requests of share groups, including those that Kafka's clients do not send. */
+@FullStage
 class ShareRequestsTest {
     private static KafkaBroker broker;
 
@@ -138,7 +139,6 @@ class ShareRequestsTest {
     }
 
     @Test
-    @FullStage
     void anExpiredLockPassesItsRecordToAnotherSession() throws Exception {
         try (var group = new ShareClients(broker.clientConfig(), 1);
                 var slow = new GroupConnection(broker);
@@ -199,7 +199,6 @@ class ShareRequestsTest {
     /** Each fetch is limited by its record count or by the connection's memory, and is acknowledged separately. */
     @ParameterizedTest
     @CsvSource({"1, 1, 60", "500, 600000, 30"})
-    @FullStage
     void topicsAndPartitionsTakeTurns(int maxRecords, int valueBytes, int backlog) throws Exception {
         try (var group = new ShareClients(broker.clientConfig(), 2);
                 var other = new ShareClients(broker.clientConfig(), 2);
@@ -354,7 +353,6 @@ class ShareRequestsTest {
     }
 
     @Test
-    @FullStage
     void theGroupsTimingAppliesToItsMembers() throws Exception {
         try (var group = new ShareClients(broker.clientConfig(), 1);
                 var connection = new GroupConnection(broker)) {
@@ -368,7 +366,6 @@ class ShareRequestsTest {
     }
 
     @Test
-    @FullStage
     void sessionsAreLimitedAndEndWithTheirConnection(@TempDir Path directory) throws Exception {
         try (var own = KafkaBroker.start(directory, "limits.bytes-in-flight=64MiB");
                 var late = new GroupConnection(own)) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.config.ConfigLoader;
 import io.millrace.broker.tls.OwnCertificate;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashMap;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kafka's own Java client with and without TLS, on one port. */
+@FullStage
 final class TlsTest {
     @TempDir
     Path directory;

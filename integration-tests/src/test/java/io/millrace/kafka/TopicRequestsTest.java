@@ -7,6 +7,7 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.kafka.metrics.ApiTimes;
+import io.millrace.testing.FullStage;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Requests about topics and settings get the responses that Apache Kafka gives. */
+@FullStage
 class TopicRequestsTest {
     private static final Pattern ERROR = Pattern.compile("\\berrorCode=(-?\\d+)");
 

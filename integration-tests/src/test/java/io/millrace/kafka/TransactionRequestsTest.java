@@ -12,6 +12,7 @@ import io.millrace.kafka.fault.KafkaError;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.replication.state.transaction.TransactionCommand.PrepareEnd;
+import io.millrace.testing.FullStage;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Single requests of version 1 of the transaction protocol, in which a producer keeps its epoch. */
+@FullStage
 class TransactionRequestsTest {
     private static KafkaBroker broker;
     private Socket socket;

@@ -23,6 +23,7 @@ import io.millrace.replication.state.ShardCommand.StoredPosition;
 import io.millrace.replication.state.TransactionTag;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.replication.state.transaction.TransactionCommand.AddParticipants.Mode;
+import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Each test runs a group coordinator on the shards of a broker. Its writes of offsets wait until the test announces the
  * leader of their shard.
  */
+@FullStage
 class TransactionalCommitTest {
     private static final int SELF = 1;
     private static final int TIMEOUT_SECONDS = 30;

@@ -16,6 +16,7 @@ import io.millrace.record.Compression;
 import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.mirror.MirrorCommand.SetWriteMode;
 import io.millrace.replication.state.mode.WriteMode;
+import io.millrace.testing.FullStage;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What clients see of partitions that they may not write. */
 @Timeout(180)
+@FullStage
 class UnwritableTopicTest {
     private static final int MAX_BATCH_BYTES = 2 << 20;
 

@@ -10,6 +10,7 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.TopicPartition;
+import io.millrace.testing.FullStage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** A topic that keeps the latest record of each key, with a real broker and a turned clock. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class CompactedTopicTest {
     private static final int KEYS = 20;
 

@@ -27,6 +27,7 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ProducePart;
 import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
@@ -50,6 +51,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(20)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class ErrorTableTest {
     private static Sandbox millrace;
     private static MillraceClient client;

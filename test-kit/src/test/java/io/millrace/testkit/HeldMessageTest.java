@@ -11,6 +11,7 @@ import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
+import io.millrace.testing.FullStage;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** A message that lies aside in a queue is kept beyond its time, and only the last record with it. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class HeldMessageTest {
     private static final int MESSAGES = 3_000;
     private static final String PADDING = "x".repeat(90);

@@ -16,6 +16,7 @@ import io.millrace.client.StartAt;
 import io.millrace.client.TopicDescription;
 import io.millrace.client.TopicPartition;
 import io.millrace.error.ErrorCode;
+import io.millrace.testing.FullStage;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** What a client sees of other namespaces, and when a namespace can be deleted. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class NamespaceTest {
     private static MillraceClient in(Sandbox millrace, String namespace) {
         return millrace.connect(ClientConfig.builder()

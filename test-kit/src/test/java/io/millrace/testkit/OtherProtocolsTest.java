@@ -60,7 +60,7 @@ class OtherProtocolsTest {
     @Test
     void startsAndServesBothProtocols() throws Exception {
         long start = System.nanoTime();
-        try (LocalBroker broker = new LocalBroker();
+        try (LocalBroker broker = new LocalBroker("Linux");
                 Sandbox millrace = broker.sandbox()) {
             long started = System.nanoTime();
             assertThat(produce(millrace, "orders")).isZero();

@@ -15,6 +15,7 @@ import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
 import io.millrace.error.ErrorCode;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Queues that are created and deleted together with their topics. */
 @Timeout(120)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class QueueWithTopicTest {
     private static void assertRefused(ErrorCode code, ThrowingCallable call) {
         assertThatThrownBy(call)

@@ -18,6 +18,7 @@ import io.millrace.client.ProducerRecord;
 import io.millrace.client.StartAt;
 import io.millrace.client.Subscription;
 import io.millrace.client.TopicPartition;
+import io.millrace.testing.FullStage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Records grow old, and go, when a test turns the clock. */
 @Timeout(60)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class RetentionTurnedTest {
     private static void send(MillraceClient client, String topic, String... values) {
         try (Producer producer = client.newProducer()) {

@@ -17,6 +17,7 @@ import io.millrace.client.QueueDescription;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.Subscription;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** What grows old in a broker and its clients does so when a test turns the clock. */
 @Timeout(60)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class TurnedTimeTest {
     private final Queue<String> handled = new ConcurrentLinkedQueue<>();
 

@@ -9,6 +9,7 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.ProducerRecord;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The page of the backup format is enough to read what a broker writes. */
 @Timeout(240)
+@FullStage
 class BackupFormatTest {
     @Test
     void anIndependentReaderFindsTheCommittedRecords(@TempDir Path directory) throws IOException {

@@ -13,6 +13,7 @@ import io.millrace.error.FaultException;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.fixture.FaultyStore.Operation;
 import io.millrace.objects.format.Manifest;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.BackupStatus;
 import io.millrace.v1.CreateTopicRequest;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The backups of a standalone broker. */
+@FullStage
 final class BackupTest {
     @TempDir
     Path directory;

@@ -8,6 +8,7 @@ import io.millrace.client.Backups;
 import io.millrace.client.Restore;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.format.Repository;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Damage in the object store is found by reading, is reported until it is gone, and is repaired from local records. */
 @Timeout(240)
+@FullStage
 final class BackupVerificationTest {
     /** The middle of its pack is within this value. */
     private static final String LARGE =

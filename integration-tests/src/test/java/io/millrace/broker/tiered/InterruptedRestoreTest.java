@@ -8,6 +8,7 @@ import static io.millrace.broker.tiered.RestoreClusterTest.restore;
 import static io.millrace.broker.tiered.RestoreTopicTest.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.PreferredLeaders;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.image.Topic;
@@ -101,7 +102,7 @@ class InterruptedRestoreTest {
         try (TestCluster cluster = TestCluster.of(directory.resolve("target"), 3, settings("storage.shards=3"))) {
             cluster.openStoresWith(any -> store);
             cluster.startAll();
-            cluster.awaitLeadersInPlace();
+            PreferredLeaders.elect(cluster);
             int leader = cluster.broker(1).broker.core().partitions().leader(0).broker();
             try (MillraceClient client = connect(cluster.broker(leader % 3 + 1))) {
                 startUntilRowsAreDue(client, () -> store.fail(Operation.GET, source.id() + "/snapshots/"));

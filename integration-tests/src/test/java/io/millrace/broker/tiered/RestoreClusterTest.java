@@ -12,6 +12,7 @@ import io.millrace.client.Restore;
 import io.millrace.client.TopicDescription;
 import io.millrace.error.ErrorCode;
 import io.millrace.testing.DiskUse;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The restore of a whole cluster into a new one. */
 @Timeout(240)
+@FullStage
 class RestoreClusterTest {
     /**
      * Written by the first release with backups. Every later one must restore it. Another one needs a source with a seed

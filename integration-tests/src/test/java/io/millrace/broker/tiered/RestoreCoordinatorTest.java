@@ -9,6 +9,7 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.Restore;
 import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.fixture.FaultyStore.Operation;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -16,6 +17,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@FullStage
 class RestoreCoordinatorTest {
     private static final String RECORD = "the only order";
 

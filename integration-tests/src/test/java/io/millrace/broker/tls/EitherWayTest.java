@@ -12,6 +12,7 @@ import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCertificates;
 import io.millrace.error.FaultException;
 import io.millrace.testing.FreePorts;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.ListTopicsRequest;
 import java.io.IOException;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** TLS and plain text on the same ports of a real broker. */
+@FullStage
 final class EitherWayTest {
     @TempDir
     Path directory;

@@ -44,6 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Certificates, passwords and tokens that Kubernetes mounts into a pod. */
+@FullStage
 final class MountedSecretsTest {
     private static final String PASSWORD = "correct horse battery";
     private static final String PUBLIC_NAME = "b1.logs.example";
@@ -182,7 +183,6 @@ final class MountedSecretsTest {
     }
 
     @Test
-    @FullStage
     void theFirstAdministratorIsCreatedOnce() throws Exception {
         issueOwn(1, internal, internal);
         issuePublic(30, "127.0.0.1");

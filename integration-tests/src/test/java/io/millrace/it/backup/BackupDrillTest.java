@@ -6,6 +6,7 @@ import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.it.cluster.CliTool;
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of the section "Try it" on the page "Back up and restore". */
 @Timeout(240)
+@FullStage
 class BackupDrillTest {
     private static final Path PAGE = Path.of("../docs/operate/backup.md");
     private static final Pattern BLOCK = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);

@@ -6,6 +6,7 @@ import static io.millrace.it.backup.BackupSteps.EVENTUALLY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.PreferredLeaders;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
@@ -70,7 +71,7 @@ class RestorePointsIT {
             try (TestCluster cluster = TestCluster.of(directory.resolve("source"), 3, settings)) {
                 cluster.openStoresWith(any -> store.open());
                 cluster.startAll();
-                cluster.awaitLeadersInPlace();
+                PreferredLeaders.elect(cluster);
                 points = backUpDuringJobs(cluster, count);
             }
             try (TestBroker target = TestBroker.start(

@@ -2,6 +2,7 @@ package io.millrace.it.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.millrace.testing.TestCost;
 import io.millrace.testing.TestSize;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,6 +36,7 @@ final class BrokerProcess {
             String heap,
             List<String> options,
             Map<String, String> environment) {
+        TestCost.countBrokerStart();
         this.directory = directory;
         this.wrapped = !wrapper.isEmpty();
         try {

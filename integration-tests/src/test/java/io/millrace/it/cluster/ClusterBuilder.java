@@ -18,6 +18,7 @@ public final class ClusterBuilder {
     final Path directory;
     final List<String> brokerOptions = new ArrayList<>();
     final Map<Integer, List<String>> wrappers = new HashMap<>();
+    final Map<String, String> environment = new HashMap<>();
     int brokers = 3;
     int capacity;
     int otherMachines;
@@ -102,6 +103,12 @@ public final class ClusterBuilder {
     /** Adds command-line options of all brokers. */
     public ClusterBuilder options(String... options) {
         brokerOptions.addAll(List.of(options));
+        return this;
+    }
+
+    /** Adds environment variables of all brokers. */
+    public ClusterBuilder environment(Map<String, String> variables) {
+        environment.putAll(variables);
         return this;
     }
 

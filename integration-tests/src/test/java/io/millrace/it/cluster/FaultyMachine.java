@@ -26,7 +26,8 @@ public final class FaultyMachine {
     private static final int HANGS = 16;
     private static final int FREE_BYTES = 24;
     private static final int FSYNC_DELAY_MICROS = 32;
-    private static final int SWITCHES_BYTES = 40;
+    private static final int HUNG_CALLS = 40;
+    private static final int SWITCHES_BYTES = 48;
 
     private static final int EIO = 5;
 
@@ -108,7 +109,13 @@ public final class FaultyMachine {
 
     /** Writes and forces do not return. */
     public void hangDisk() {
+        switches.putLong(HUNG_CALLS, 0);
         switches.putLong(HANGS, 1);
+    }
+
+    /** Returns how many system calls the last {@link #hangDisk} has blocked. */
+    public long hungCalls() {
+        return switches.getLong(HUNG_CALLS);
     }
 
     /** There is so much room left on the disk, and no more. */

@@ -52,6 +52,7 @@ public final class ForkedCluster implements AutoCloseable {
     private final Path directory;
     private final Network network;
     private final List<String> brokerOptions;
+    private final Map<String, String> variables;
     private final boolean kafka;
     private final boolean amqp;
     private final boolean movable;
@@ -83,6 +84,7 @@ public final class ForkedCluster implements AutoCloseable {
         int count = options.brokers;
         int capacity = Math.max(count, options.capacity);
         this.wrappers = new HashMap<>(options.wrappers);
+        this.variables = Map.copyOf(options.environment);
         this.kafka = options.kafka;
         this.amqp = options.amqp;
         this.movable = options.movable;
@@ -225,8 +227,10 @@ public final class ForkedCluster implements AutoCloseable {
         }
         options.addAll(brokerOptions);
         ownSettings.getOrDefault(id, List.of()).forEach(setting -> options.add("--set=" + setting));
-        Map<String, String> environment =
-                machines.isEmpty() ? Map.of() : machine(id).environment();
+        Map<String, String> environment = new HashMap<>(variables);
+        if (!machines.isEmpty()) {
+            environment.putAll(machine(id).environment());
+        }
         List<String> wrapper = new ArrayList<>(network.wrapper(id));
         wrapper.addAll(wrappers.getOrDefault(id, List.of()));
         return new BrokerProcess(

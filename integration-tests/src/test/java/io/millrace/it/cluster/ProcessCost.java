@@ -7,13 +7,18 @@ import java.util.concurrent.TimeUnit;
 /** What a Java process takes of its machine. */
 public final class ProcessCost {
     private static final int WINDOWS = 3;
+    private static final String JCMD = System.getProperty("java.home") + "/bin/jcmd";
 
     private ProcessCost() {}
 
+    /** Returns when the process has finished a full collection. */
+    public static void collectGarbage(long pid) {
+        Commands.run(JCMD, Long.toString(pid), "GC.run");
+    }
+
     /** Bytes of all objects that are reachable; the process collects its garbage for that. */
     public static long liveHeapBytes(long pid) {
-        Commands.Result histogram = Commands.attempt(
-                System.getProperty("java.home") + "/bin/jcmd", Long.toString(pid), "GC.class_histogram");
+        Commands.Result histogram = Commands.attempt(JCMD, Long.toString(pid), "GC.class_histogram");
         List<String> lines = histogram.output().lines().toList();
         String[] total = lines.get(lines.size() - 1).trim().split("\\s+", 3);
         if (histogram.code() != 0 || !total[0].equals("Total")) {

@@ -3,6 +3,7 @@ package io.millrace.it.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The command line of the systemd unit, with the configuration beside it, starts a broker, which ends as the unit expects it. */
 @Timeout(240)
+@FullStage
 class ServiceFileIT {
     private static final Path DEPLOY = Path.of("..", "deploy");
 

@@ -34,7 +34,6 @@ final class OffloadedClusterIT {
         try (TestCluster cluster = TestCluster.start(
                         directory, 3, "object-store.url=" + store, "backup.interval=500ms", "storage.shards=2");
                 MillraceClient client = Millrace.connect(bootstrap(cluster))) {
-            cluster.awaitLeadersInPlace();
             client.admin().createTopic(NewTopic.of("history", 1));
             cluster.awaitMetadata();
             OffloadedTopic topic = new OffloadedTopic(client, "history");

@@ -27,6 +27,7 @@ import io.millrace.client.StartAt;
 import io.millrace.client.Transactions;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.testing.ByteSearch;
+import io.millrace.testing.FullStage;
 import io.millrace.v1.ErrorCode;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
@@ -62,6 +63,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Records that are only in the object store, as the clients of each protocol see them. */
 @Timeout(300)
+@FullStage
 final class OffloadedRecordsIT {
     @TempDir
     static Path directory;

@@ -28,6 +28,7 @@ import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.PositionsRequest;
 import io.millrace.it.load.Meanwhile;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** An operator's requests reach partitions and groups that move between the two shards of a standalone broker. */
 @Timeout(600)
+@FullStage
 class FencedRequestsIT {
     private static final String TOPIC = "moving";
 

@@ -64,7 +64,6 @@ public final class MovingCluster implements AutoCloseable {
         bulk = bulkLoad(bootstrap());
         try {
             mover.metadata().scale().setBalancing(false);
-            cluster.awaitLeadersInPlace();
             client.admin().createTopic(NewTopic.of(LOAD, 2));
             client.admin().createTopic(BULK);
             // The workloads have clients of their own, and a broker may learn of a topic after its creation is

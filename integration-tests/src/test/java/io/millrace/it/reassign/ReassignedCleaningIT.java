@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.millrace.broker.PreferredLeaders;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.replica.ScaleEntries;
@@ -76,7 +77,7 @@ class ReassignedCleaningIT {
             scale.addShard(removed, cluster.ids());
             eventually("the new shard")
                     .until(() -> mover.metadata().image().servingShards().contains(removed));
-            cluster.awaitLeadersInPlace();
+            PreferredLeaders.elect(cluster);
             int home = mover.shardOf("people", 0);
             mover.move("people", 0, removed);
             Path kept = cluster.directory(3).resolve("shards").resolve(Integer.toString(removed));

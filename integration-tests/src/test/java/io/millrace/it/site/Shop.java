@@ -2,6 +2,7 @@ package io.millrace.it.site;
 
 import io.millrace.client.QueueWorker;
 import io.millrace.it.load.Meanwhile;
+import io.millrace.it.load.Pace;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
@@ -31,7 +32,7 @@ final class Shop implements AutoCloseable {
     Shop(Site site, String name) {
         this.site = site;
         worker = site.client().work(QUEUE).handle(message -> delivered.add(Site.text(message)));
-        producer = Meanwhile.run("shop", goesOn -> produce(name, goesOn));
+        producer = Meanwhile.run("shop", goesOn -> produce(name, Pace.of(goesOn)));
     }
 
     private void produce(String name, BooleanSupplier goesOn) {

@@ -18,6 +18,7 @@ import io.millrace.schemas.format.SchemaType;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.state.RegistryException;
 import io.millrace.schemas.state.SchemaSource;
+import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Each test has its own namespace on one secured broker. */
+@FullStage
 final class RegistryApiTest {
     private static final String ORDER = "{'type':'record','name':'Order','fields':[{'name':'amount','type':'long'}]}";
     private static final String USES_F =

@@ -1,7 +1,7 @@
 /*
  * Faults of a machine for one process, which is started with this library in LD_PRELOAD: a disk that is full, slow, fails or hangs, and a wall clock that has jumped.
  *
- * FAULTS_SWITCHES names a file of five 64-bit numbers, which the test changes while the process runs; FAULTS_DIRECTORY the directory below which the disk is meant.
+ * FAULTS_SWITCHES names a file of six 64-bit numbers, which the test changes while the process runs; FAULTS_DIRECTORY the directory below which the disk is meant.
  * FAULTS_MOUNT_SWITCHES and FAULTS_MOUNT are optional, and do the same for a directory that several processes share.
  * The monotonic clock stays as it is, as on a real machine.
  * For 64-bit Linux, where off_t and off64_t are the same.
@@ -30,9 +30,10 @@ struct switches {
     volatile int64_t hangs;       /* writes and forces wait until it is 0 */
     volatile int64_t free_bytes;  /* room on the disk, which writes use up; -1: as much as there is */
     volatile int64_t fsync_delay_micros;
+    volatile int64_t hung_calls;  /* the number of calls that have met a disk that hangs */
 };
 
-static struct switches healthy = {0, 0, 0, -1, 0};
+static struct switches healthy = {0, 0, 0, -1, 0, 0};
 static struct switches *now = &healthy;
 static const char *directory = "";
 
@@ -113,6 +114,7 @@ static char *corrupted(const void *bytes, size_t count) {
 /* Whether an operation on a file fails, after it has waited as long as the disk hangs; errno says why. */
 static int fails(int fd) {
     if ((now->hangs == 0 && now->write_error == 0) || !is_meant(fd)) return 0;
+    if (now->hangs != 0) __atomic_fetch_add(&now->hung_calls, 1, __ATOMIC_RELAXED);
     while (now->hangs != 0) usleep(2000);
     errno = (int)now->write_error;
     return errno != 0;

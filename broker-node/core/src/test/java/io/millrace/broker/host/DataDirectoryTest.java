@@ -137,6 +137,15 @@ final class DataDirectoryTest {
     }
 
     @Test
+    void acceptsADirectoryWithOnlyTheFilesOfTheSystem() throws IOException {
+        Files.createDirectories(root().resolve("lost+found"));
+        Files.createFile(root().resolve(".DS_Store"));
+        try (DataDirectory directory = open(null, 1)) {
+            assertThat(DataDirectory.read(root())).isEqualTo(directory.identity());
+        }
+    }
+
+    @Test
     void saysWhenItCannotBeWritten() throws IOException {
         Files.writeString(root(), "a file where the directory should be");
         assertThat(refused(ErrorCode.DIRECTORY_NOT_WRITABLE, () -> open(CLUSTER, 1)))

@@ -2,6 +2,7 @@ package io.millrace.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.testing.FullStage;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
 import org.junit.jupiter.api.Test;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** The commands for topics against a real broker. */
 @Timeout(60)
 @ExtendWith(MillraceExtension.class)
+@FullStage
 class TopicCommandsTest {
     /** Runs a command that succeeds, and returns its standard error. */
     private static String notes(Sandbox sandbox, String line) {
