@@ -85,6 +85,15 @@
   </dependencies>
 
   <build>
+    <resources>
+      <!-- This creates the empty folder of the main classes. Without it, the compiler of the tests warns. -->
+      <resource>
+        <directory>src/test/resources</directory>
+        <excludes>
+          <exclude>**</exclude>
+        </excludes>
+      </resource>
+    </resources>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -1,5 +1,6 @@
 package io.millrace.testing;
 
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -10,21 +11,21 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * the test classes get busy CPUs, and the others idle ones. In CI the commit decides which. Thread safe.
  */
 public final class ReportedCpuUsage implements BeforeAllCallback {
-    private static volatile double usage = 1;
+    private static final AtomicLong USAGE = new AtomicLong(1);
 
     /** Returns 0 or 1 for the test class that is running. */
     public static double get() {
-        return usage;
+        return (double) USAGE.get();
     }
 
     @Override
     public void beforeAll(ExtensionContext context) {
         if (context.getEnclosingTestClasses().isEmpty()) {
-            usage = of(CommitSeeds.commit(), context.getRequiredTestClass().getName());
+            USAGE.set(of(CommitSeeds.commit(), context.getRequiredTestClass().getName()));
         }
     }
 
-    static double of(@Nullable String commit, String testClass) {
+    static long of(@Nullable String commit, String testClass) {
         return CommitSeeds.derive(Objects.requireNonNullElse(commit, ""), testClass) % 2;
     }
 }
