@@ -24,12 +24,12 @@ stage() { # NAME BUDGET_MINUTES COMMAND...
     return "$status"
 }
 
-# Starts a program that gets only the CPU time that the stages leave. It is stopped if the script exits.
+# Starts a program that gets only the CPU time that the stages leave. It is stopped, with its children, if the script exits.
 start_background() { # PROGRAM...
     # The coprocess lasts until finish_background, so that its CPU time counts for that stage.
     coproc BACKGROUND {
-        nice -n 19 "$@" </dev/null >target/background.log 2>&1 &
-        read -r || kill $! 2>/dev/null
+        setsid nice -n 19 "$@" </dev/null >target/background.log 2>&1 &
+        read -r || kill -- -$! 2>/dev/null
         wait $!
     }
     background_pid=$!

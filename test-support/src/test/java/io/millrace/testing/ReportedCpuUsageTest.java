@@ -16,7 +16,7 @@ class ReportedCpuUsageTest {
 
     @Test
     void appliesToTheRunningClass() {
-        assertThat(ReportedCpuUsage.get())
-                .isEqualTo(ReportedCpuUsage.of(CommitSeeds.commit(), getClass().getName()));
+        assertThat(ReportedCpuUsage.get()).isEqualTo((double)
+                ReportedCpuUsage.of(CommitSeeds.commit(), getClass().getName()));
     }
 }

@@ -15,6 +15,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -70,12 +72,18 @@ class RocksPartitionIndexTest extends PartitionIndexContract {
             return number;
         });
         long last = -1;
+        Map<Path, AppliedMark> copies = new HashMap<>();
         for (int copy = 0; copy < 5; copy++) {
             Path place = directory.resolve("copy" + copy);
             long before = index.applied().raftIndex();
             AppliedMark mark = index.checkpoint(place);
             assertThat(mark.raftIndex()).isGreaterThanOrEqualTo(before).isGreaterThanOrEqualTo(last);
             last = mark.raftIndex();
+            copies.put(place, mark);
+        }
+        ended.set(true);
+        assertThat(commits.get(30, TimeUnit.SECONDS).longValue()).isGreaterThanOrEqualTo(last);
+        copies.forEach((place, mark) -> {
             try (PartitionIndex opened = PartitionIndexes.open(place, IndexConfig.DEFAULT, memory, NO_FAILURE);
                     PartitionIndex.View view = opened.view()) {
                 assertThat(opened.applied()).isEqualTo(mark);
@@ -83,9 +91,7 @@ class RocksPartitionIndexTest extends PartitionIndexContract {
                 assertThat(RandomRows.all(view))
                         .isEqualTo(RandomRows.all(NumberedApplies.upTo((int) mark.raftIndex())));
             }
-        }
-        ended.set(true);
-        assertThat(commits.get(30, TimeUnit.SECONDS).longValue()).isGreaterThanOrEqualTo(last);
+        });
         assertThatThrownBy(() -> index.checkpoint(directory.resolve("copy0"))).isInstanceOf(StorageException.class);
         index.flush();
         index.close();

@@ -1,6 +1,8 @@
 package io.millrace.broker.queue.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.millrace.replication.state.queue.Due;
 import io.millrace.replication.state.queue.QueueChange.Delayed;
@@ -8,8 +10,9 @@ import io.millrace.replication.state.queue.QueueRecord;
 import io.millrace.replication.state.queue.RecordFacts;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Seeds;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -34,7 +37,7 @@ class LaterWindowTest {
     void eachComesInItsTurnWhateverComesWhileRowsAreRead(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         int most = random.nextInt(1, 20_000);
-        List<QueueRecord> came = new ArrayList<>();
+        Set<QueueRecord> came = new HashSet<>();
         long now = 1;
         long offset = 0;
         while (offset < most || !rows.isEmpty()) {
@@ -61,12 +64,12 @@ class LaterWindowTest {
             assertThat(window.size()).isLessThanOrEqualTo(LaterWindow.MOST);
             now += random.nextInt(20_000);
             for (QueueRecord due = window.poll(now); due != null; due = window.poll(now)) {
-                assertThat(due.dueMicros()).isLessThanOrEqualTo(now);
-                assertThat(rows.remove(due.due())).isEqualTo(due);
-                came.add(due);
+                assertTrue(due.dueMicros() <= now);
+                assertEquals(due, rows.remove(due.due()));
+                assertTrue(came.add(due));
             }
         }
-        assertThat(came).hasSize(most).doesNotHaveDuplicates();
+        assertThat(came).hasSize(most);
     }
 
     @Test
