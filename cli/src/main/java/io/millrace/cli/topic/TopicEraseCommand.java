@@ -1,5 +1,6 @@
 package io.millrace.cli.topic;
 
+import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.KeyFormatOption;
 import io.millrace.cli.command.ListingCommand;
@@ -9,6 +10,7 @@ import io.millrace.cli.output.Table;
 import io.millrace.client.ErasureReceipt;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.TopicPartition;
+import io.millrace.text.Utf8Text;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
@@ -111,6 +113,10 @@ final class TopicEraseCommand extends ListingCommand {
             print(receipt);
         }
         if (key != null && keyFormat.isText() && receipt.records() == 0) {
+            if (!Utf8Text.isValid(key)) {
+                throw new CliException(
+                        ExitCode.USAGE, "nothing was erased, because the key is not UTF-8 text. Pass it as UTF-8.");
+            }
             printError("millrace: no records match this key; they may already have been erased."
                     + " For an integer key, or one with a schema, use --key-format.");
         }
