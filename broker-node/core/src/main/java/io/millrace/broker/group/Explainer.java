@@ -120,10 +120,18 @@ public final class Explainer {
                     0,
                     "was assigned the partition, but has not claimed it yet.");
         }
-        if (hand != null) {
-            return of(Reason.IN_HAND, owner, hand.oldestMillis(), inHand, "is processing " + inHand + " records.");
+        long parkedKeys = hand == null ? 0 : hand.parkedKeys();
+        String parked = "has parked " + parkedKeys + (parkedKeys == 1 ? " key" : " keys")
+                + " after failures of its handler, so the committed offset cannot advance. See the member's log. Retry or"
+                + " skip the records there, or restart it.";
+        if (hand != null && inHand > 0) {
+            String processing = "is processing " + inHand + " records." + (parkedKeys > 0 ? " It " + parked : "");
+            return of(Reason.IN_HAND, owner, hand.oldestMillis(), inHand, processing);
         }
         long quiet = Math.min(seatMillis, quietMillis(standing));
+        if (parkedKeys > 0) {
+            return of(Reason.OWNER_IDLE, owner, Math.max(0, quiet), 0, parked);
+        }
         return quiet >= (claims ? IDLE_MILLIS : CLASSIC_IDLE_MILLIS)
                 ? of(
                         Reason.OWNER_IDLE,

@@ -43,6 +43,7 @@ public final class PlainRecords {
     private final Appends appends;
     private final InstantSource wallClock;
     private final LongSupplier nanos;
+    private final FirstRouting firstRouting;
     private final AtomicInteger turn = new AtomicInteger();
 
     public PlainRecords(
@@ -52,6 +53,13 @@ public final class PlainRecords {
         this.appends = appends;
         this.wallClock = wallClock;
         this.nanos = nanos;
+        this.firstRouting = new FirstRouting((topic, request, deadlineNanos) ->
+                topics.storedRecords(topic, request.producerId(), request.sequence(), deadlineNanos));
+    }
+
+    /** Returns the time of records that have no timestamp. */
+    public long nowMillis() {
+        return wallClock.millis();
     }
 
     /** A record; null timestamp: now. Null partition: chosen by key, or any. */
@@ -129,9 +137,13 @@ public final class PlainRecords {
      * of the whole topic is thrown.
      */
     public List<Integer> route(
-            Caller caller, String topicName, List<Plain> records, @Nullable NumberedRequest numbered) {
+            Caller caller,
+            String topicName,
+            List<Plain> records,
+            @Nullable NumberedRequest numbered,
+            long deadlineNanos) {
         caller.requireTopic(Operation.WRITE, topicName);
-        RecordRouter router = new RecordRouter(partitions.topic(caller, topicName));
+        RecordRouter router = router(partitions.topic(caller, topicName), records, numbered, deadlineNanos);
         int anyTurn = turn(numbered);
         return records.stream()
                 .map(record -> {
@@ -142,6 +154,13 @@ public final class PlainRecords {
                     }
                 })
                 .toList();
+    }
+
+    private RecordRouter router(
+            Topic topic, List<Plain> records, @Nullable NumberedRequest numbered, long deadlineNanos) {
+        return numbered == null
+                ? new RecordRouter(topic)
+                : firstRouting.router(topic, records, numbered, deadlineNanos);
     }
 
     /**
@@ -203,7 +222,7 @@ public final class PlainRecords {
 
         private void sendAll() {
             Map<Integer, List<Integer>> byPartition = new TreeMap<>();
-            RecordRouter router = new RecordRouter(topic);
+            RecordRouter router = router(topic, records, numbered, deadlineNanos);
             int anyTurn = turn(numbered);
             for (int i = 0; i < records.size(); i++) {
                 try {

@@ -7,20 +7,34 @@ import io.millrace.common.Faults;
 import io.millrace.record.KeyHash;
 import io.millrace.record.KeyRanges;
 import io.millrace.record.ReservedHeaders;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the partitions of records in the same way as a producer. Immutable. */
 public final class RecordRouter {
     private final Topic topic;
+    private final int count;
     private final @Nullable KeyRanges ranges;
 
     public RecordRouter(Topic topic) {
+        this(topic, topic.partitions().size());
+    }
+
+    /** Routes as when the topic had this number of partitions. Added partitions take the upper halves of key ranges. */
+    RecordRouter(Topic topic, int count) {
         this.topic = topic;
+        this.count = count;
         this.ranges = topic.placement() == Placement.RANGES
                 ? KeyRanges.of(topic.partitions().stream()
+                        .limit(count)
                         .mapToInt(partition -> (int) partition.keys().low())
                         .toArray())
                 : null;
+    }
+
+    /** Returns whether the number of partitions can decide the partition of one of these records. */
+    boolean choosesAny(List<Plain> records) {
+        return topic.placement() != Placement.CLIENT && records.stream().anyMatch(record -> record.partition() == null);
     }
 
     /** Returns the partition that the record names, or that of its key; null: any partition. */
@@ -43,7 +57,7 @@ public final class RecordRouter {
     /** Returns the partition of a key, unless the placement is CLIENT. */
     public int partitionOfKey(byte[] key) {
         int hash = KeyHash.murmur2(key);
-        return ranges == null ? KeyHash.modulo(hash, topic.partitions().size()) : ranges.partitionOfHash(hash);
+        return ranges == null ? KeyHash.modulo(hash, count) : ranges.partitionOfHash(hash);
     }
 
     /**
@@ -52,6 +66,6 @@ public final class RecordRouter {
      */
     int partition(Plain record, int turn) {
         Integer found = partition(record);
-        return found == null ? Math.floorMod(turn, topic.partitions().size()) : found;
+        return found == null ? Math.floorMod(turn, count) : found;
     }
 }

@@ -54,7 +54,7 @@ class ExplainerTest {
                         connected,
                         1_000_000,
                         1,
-                        inHand == 0 ? Map.of() : Map.of(PARTITION, new InProgress(PARTITION, inHand, 90_000)))),
+                        inHand == 0 ? Map.of() : Map.of(PARTITION, new InProgress(PARTITION, inHand, 90_000, 0)))),
                 List.of(seat));
     }
 
@@ -119,6 +119,17 @@ class ExplainerTest {
         assertThat(why(standing(5, 6, 0), null, false, new GroupView(members, List.of(), false, true))
                         .reason())
                 .isEqualTo(Reason.BEING_ASSIGNED);
+    }
+
+    @Test
+    void namesParkedKeys() {
+        SeatView owned = seat(ANN, true, false);
+        MemberFacts facts = group(owned, true, 0).members().get(0).facts();
+        MemberView member =
+                new MemberView(ANN, facts, true, 1, 1, Map.of(PARTITION, new InProgress(PARTITION, 0, 0, 3)));
+        Explanation parked = why(standing(5, 7, 0), owned, false, new GroupView(List.of(member), List.of(owned)));
+        assertThat(parked.reason()).isEqualTo(Reason.OWNER_IDLE);
+        assertThat(parked.toString()).contains("has parked 3 keys");
     }
 
     @Test

@@ -206,6 +206,7 @@ public final class GrpcServer {
                         admin.schemas(),
                         forwarding,
                         context.reads(),
+                        context.calls(),
                         context.timers(),
                         settings.maxResponseBytes(),
                         errors,

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * lead, it fails with NOT_LEADER. Thread safe.
  */
 final class MemberCalls implements LocalMember {
-    /** Maximum time that a change waits until the brokers that follow the metadata show it. */
+    /** How long every change waits until the brokers that follow the metadata show it. Now and then it waits longer. */
     static final long SHOWN_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
     private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(5);

@@ -10,10 +10,13 @@ import io.millrace.error.FaultException;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.internal.v1.WatchMetadataRequest;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +26,13 @@ import org.jspecify.annotations.Nullable;
  * sent. The stream of a broker that is no longer a member ends after one last image. Thread safe.
  */
 final class MetadataWatchers {
+    /** How long each broker may delay changes beyond their usual wait, in total per {@link #PERIOD_NANOS}. */
+    static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     private final Supplier<ClusterImage> leadersImage;
+    private final LongSupplier nanos;
     private final Executor executor;
     private final PeerErrors errors;
     private final ReentrantLock lock = new ReentrantLock();
@@ -36,7 +45,8 @@ final class MetadataWatchers {
      * @param leadersImage throws a fault where this broker does not lead
      * @param executor sends the images
      */
-    MetadataWatchers(Supplier<ClusterImage> leadersImage, Executor executor, PeerErrors errors) {
+    MetadataWatchers(Supplier<ClusterImage> leadersImage, Executor executor, PeerErrors errors, LongSupplier nanos) {
+        this.nanos = nanos;
         this.leadersImage = leadersImage;
         this.executor = executor;
         this.errors = errors;
@@ -60,6 +70,8 @@ final class MetadataWatchers {
         private boolean isBegun;
         private boolean isSlow;
         private boolean isEnded;
+        private long patienceNanos = PATIENCE_NANOS;
+        private long periodNanos = nanos.getAsLong();
 
         private Watcher(ServerCallStreamObserver<MetadataPart> responses, Supplier<@Nullable Fault> refusal) {
             this.responses = responses;
@@ -80,6 +92,18 @@ final class MetadataWatchers {
                 lock.unlock();
             }
             executor.execute(this::sendNewest);
+        }
+
+        private boolean lacks(long version) {
+            return isBegun && !isSlow && shown < version;
+        }
+
+        private long patienceNanos(long now) {
+            if (now - periodNanos >= PERIOD_NANOS) {
+                periodNanos = now;
+                patienceNanos = PATIENCE_NANOS;
+            }
+            return patienceNanos;
         }
 
         private void sendNewest() {
@@ -196,23 +220,40 @@ final class MetadataWatchers {
     }
 
     /**
-     * Waits until all followers show a version, so that the caller finds its change at any broker. A follower that does
-     * not show it in time is not waited for again until it sends its next request. Returns whether all followers
-     * show it.
+     * Waits until all followers show a version, so that the caller finds its change at any broker. Beyond the timeout, it
+     * waits for a follower as long as that one's patience lasts. A follower that does not show the version in time is not
+     * waited for again until it sends its next request. Returns whether all followers show it.
      */
     boolean awaitShown(long version, long timeoutNanos) throws InterruptedException {
         lock.lock();
         try {
             long left = timeoutNanos;
-            while (watchers.stream().anyMatch(one -> one.isBegun && !one.isSlow && one.shown < version) && left > 0) {
+            while (watchers.stream().anyMatch(one -> one.lacks(version)) && left > 0) {
                 left = acked.awaitNanos(left);
             }
+            awaitPatiently(version);
             for (Watcher one : watchers) {
                 one.isSlow |= one.shown < version;
             }
             return watchers.stream().noneMatch(one -> one.isSlow);
         } finally {
             lock.unlock();
+        }
+    }
+
+    @GuardedBy("lock")
+    private void awaitPatiently(long version) throws InterruptedException {
+        while (true) {
+            long now = nanos.getAsLong();
+            List<Watcher> late = watchers.stream()
+                    .filter(one -> one.lacks(version) && one.patienceNanos(now) > 0)
+                    .toList();
+            if (late.isEmpty()) {
+                return;
+            }
+            long wait = late.stream().mapToLong(one -> one.patienceNanos).min().orElseThrow();
+            long waited = wait - acked.awaitNanos(wait);
+            late.forEach(one -> one.patienceNanos -= waited);
         }
     }
 }

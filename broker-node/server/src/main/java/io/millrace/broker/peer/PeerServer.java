@@ -42,7 +42,7 @@ public final class PeerServer implements AutoCloseable {
         this.self = self;
         this.callers = new Callers(this::self, nanos);
         this.errors = new PeerErrors(self.peer().broker());
-        this.watchers = new MetadataWatchers(this::leadersImage, executor, errors);
+        this.watchers = new MetadataWatchers(this::leadersImage, executor, errors, nanos);
     }
 
     /**

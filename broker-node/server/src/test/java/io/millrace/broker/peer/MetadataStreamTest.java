@@ -39,7 +39,7 @@ final class MetadataStreamTest {
 
     private final MetadataView view = new MetadataView(() -> {});
     private final MetadataWatchers watchers =
-            new MetadataWatchers(() -> log.get(appliedByLeader), Runnable::run, new PeerErrors(1));
+            new MetadataWatchers(() -> log.get(appliedByLeader), Runnable::run, new PeerErrors(1), System::nanoTime);
     private final StreamObserver<WatchMetadataRequest> leader = watchers.add(new Collected<>(parts), () -> null);
     private final MetadataStream stream = new MetadataStream(
             image -> {

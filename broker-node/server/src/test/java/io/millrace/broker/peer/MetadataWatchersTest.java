@@ -15,10 +15,16 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.internal.v1.WatchMetadataRequest;
+import io.millrace.testing.FullStage;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -40,7 +46,8 @@ final class MetadataWatchersTest {
         ClusterImage before = ClusterImageTest.formed(1);
         AtomicReference<ClusterImage> newest = new AtomicReference<>(before);
         Fault removal = Fault.of(ErrorCode.STALE_BROKER, "broker/4", "Broker 4 was removed.");
-        MetadataWatchers watchers = new MetadataWatchers(newest::get, Runnable::run, new PeerErrors(1));
+        MetadataWatchers watchers =
+                new MetadataWatchers(newest::get, Runnable::run, new PeerErrors(1), System::nanoTime);
         Queue<MetadataPart> parts = new ArrayDeque<>();
         Collected<MetadataPart> received = new Collected<>(parts);
         watchers.add(received, () -> before.equals(newest.get()) ? null : removal)
@@ -53,10 +60,33 @@ final class MetadataWatchersTest {
         assertThat(received.failure()).hasMessageContaining("was removed");
     }
 
+    @Test
+    @FullStage
+    void aChangeWaitsForASlowBrokerUntilItsPatienceIsUsedUp() throws Exception {
+        AtomicLong nanos = new AtomicLong();
+        MetadataWatchers watchers = new MetadataWatchers(() -> image, Runnable::run, new PeerErrors(1), nanos::get);
+        var slow = watchers.add(new Collected<>(new ArrayDeque<>()), () -> null);
+        LongConsumer shows = version -> slow.onNext(
+                WatchMetadataRequest.newBuilder().setVersion(version).build());
+        Executor later = CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
+        shows.accept(0);
+
+        later.execute(() -> shows.accept(1));
+        assertThat(watchers.awaitShown(1, 0)).isTrue();
+        assertThat(watchers.awaitShown(2, 0)).as("a broker that never shows it").isFalse();
+        shows.accept(2);
+        assertThat(watchers.awaitShown(3, 0)).isFalse();
+
+        shows.accept(3);
+        nanos.addAndGet(MetadataWatchers.PERIOD_NANOS);
+        later.execute(() -> shows.accept(4));
+        assertThat(watchers.awaitShown(4, 0)).isTrue();
+    }
+
     private @Nullable ClusterImage received() {
         Queue<MetadataPart> parts = new ArrayDeque<>();
         Collected<MetadataPart> received = new Collected<>(parts);
-        new MetadataWatchers(() -> image, Runnable::run, new PeerErrors(1))
+        new MetadataWatchers(() -> image, Runnable::run, new PeerErrors(1), System::nanoTime)
                 .add(received, () -> null)
                 .onNext(WatchMetadataRequest.getDefaultInstance());
         return last(parts);

@@ -41,6 +41,7 @@ import io.millrace.replication.state.NewBatch;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.PositionMove;
+import io.millrace.replication.state.Producer;
 import io.millrace.replication.state.ShardClock;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.ShardCommand.ExpireProducers;
@@ -50,6 +51,7 @@ import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.expiry.Expiry;
 import io.millrace.replication.state.expiry.ProducerExpiry;
 import io.millrace.replication.state.row.EpochRow;
+import io.millrace.replication.state.row.ProducerRow;
 import io.millrace.replication.state.sequence.UniqueIds;
 import io.millrace.replication.write.AttachedCommands;
 import io.millrace.replication.write.ShardWriter;
@@ -568,6 +570,15 @@ public final class Shard implements AutoCloseable {
     @Nullable
     ExpireProducers expiredProducers(@Nullable ProducerKey behind, long expiryMicros) {
         return viewing(rows -> ProducerExpiry.next(rows, behind, expiryMicros));
+    }
+
+    /**
+     * Returns the number of records in a producer's recent batch that begins with this sequence; 0: there is none. Faults:
+     * UNKNOWN_PARTITION.
+     */
+    public int storedRecords(PartitionId partition, long producerId, int sequence) {
+        Producer producer = viewing(partition, (rows, handle) -> ProducerRow.get(rows, handle, producerId));
+        return producer == null ? 0 : producer.recordsFrom(sequence);
     }
 
     /** Returns the leader epochs of a partition, in ascending order. Faults: UNKNOWN_PARTITION. */

@@ -62,6 +62,15 @@ public record Producer(short epoch, int coordinatorEpoch, long openFrom, List<Ba
         return null;
     }
 
+    /** Returns the number of records in the batch that begins with this sequence; 0: there is none. */
+    public int recordsFrom(int sequence) {
+        return batches.stream()
+                .filter(batch -> batch.firstSequence() == sequence)
+                .mapToInt(batch -> ((batch.lastSequence() - sequence) & Integer.MAX_VALUE) + 1)
+                .findAny()
+                .orElse(0);
+    }
+
     /**
      * Returns whether a client chose the producer's name. Such a producer numbers its requests instead of its records.
      */

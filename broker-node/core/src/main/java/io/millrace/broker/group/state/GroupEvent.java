@@ -117,5 +117,5 @@ public sealed interface GroupEvent {
     record OpenPartition(PartitionId partition, String topic, long epochsTaken) {}
 
     /** The records that a member is processing: their number, and the age of the oldest. */
-    record InProgress(PartitionId partition, long records, long oldestMillis) {}
+    record InProgress(PartitionId partition, long records, long oldestMillis, long parkedKeys) {}
 }

@@ -39,7 +39,9 @@ final class Session {
 
     GroupView.MemberView view(long nanos, int partitions) {
         Map<PartitionId, GroupEvent.InProgress> full = new HashMap<>();
-        inHand.stream().filter(one -> one.records() > 0).forEach(one -> full.put(one.partition(), one));
+        inHand.stream()
+                .filter(one -> one.records() > 0 || one.parkedKeys() > 0)
+                .forEach(one -> full.put(one.partition(), one));
         return new GroupView.MemberView(id, facts, !isAway(), nanos - heardAt, partitions, full);
     }
 }

@@ -13,6 +13,7 @@ import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.SplitCalls;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.quota.Throttle;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
@@ -39,6 +40,7 @@ import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.SearchResponse;
+import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
 import java.util.List;
@@ -57,6 +59,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private final SchemaRegistry schemas;
     private final @Nullable Forwarding forwarding;
     private final Executor readers;
+    private final Executor blocking;
     private final ScheduledExecutorService timers;
     private final int maxResponseBytes;
     private final Errors errors;
@@ -70,6 +73,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             SchemaRegistry schemas,
             @Nullable Forwarding forwarding,
             Executor readers,
+            Executor blocking,
             ScheduledExecutorService timers,
             int maxResponseBytes,
             Errors errors,
@@ -80,6 +84,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         this.schemas = schemas;
         this.forwarding = forwarding;
         this.readers = readers;
+        this.blocking = blocking;
         this.timers = timers;
         this.maxResponseBytes = maxResponseBytes;
         this.errors = errors;
@@ -130,12 +135,33 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                             request.getPartitionsList().stream().distinct().toList());
             stream(
                     new FetchSubscription(
-                            topic, request.getGroup(), start.of(request, numbers), messages(request), deadlines),
+                            topic,
+                            request.getGroup(),
+                            start.of(request, numbers),
+                            added(topic, request),
+                            messages(request),
+                            deadlines),
                     others(),
                     responses);
         } catch (RuntimeException e) {
             responses.onError(errors.exception(e));
         }
+    }
+
+    private AddedPartitions added(Topic topic, SubscribeRequest request) {
+        if (request.getPartitionsCount() > 0 || request.getStopAtEnd()) {
+            return AddedPartitions.none();
+        }
+        SubscribeRequest fromStart = request.toBuilder()
+                .setFrom(StartPoint.newBuilder().setStart(true))
+                .build();
+        return new AddedPartitions(
+                () -> {
+                    Topic now = Partitions.asOf(core.partitions().image(), topic);
+                    return now.isGrowing() ? 0 : now.partitions().size();
+                },
+                numbers -> start.of(fromStart, numbers),
+                Context.current().fixedContextExecutor(blocking));
     }
 
     @Override

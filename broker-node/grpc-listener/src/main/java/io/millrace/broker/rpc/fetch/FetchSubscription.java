@@ -24,9 +24,13 @@ import org.jspecify.annotations.Nullable;
  * error ends the subscription, after all records that were read before are sent. Used by one thread at a time.
  */
 final class FetchSubscription implements StreamedRead<SubscribeResponse> {
+    /** Maximum wait of a fetch while added partitions are about to join it. */
+    private static final int STARTING_WAIT_MILLIS = 100;
+
     private final Topic topic;
     private final String group;
     private final List<SubscribedPartition> partitions;
+    private final AddedPartitions added;
     private final RecordMessages messages;
     private final Deadlines deadlines;
     private List<SubscribedPartition> asked = List.of();
@@ -38,11 +42,13 @@ final class FetchSubscription implements StreamedRead<SubscribeResponse> {
             Topic topic,
             String group,
             List<SubscribedPartition> partitions,
+            AddedPartitions added,
             RecordMessages messages,
             Deadlines deadlines) {
         this.topic = topic;
         this.group = group;
-        this.partitions = partitions;
+        this.partitions = new ArrayList<>(partitions);
+        this.added = added;
         this.messages = messages;
         this.deadlines = deadlines;
     }
@@ -71,12 +77,13 @@ final class FetchSubscription implements StreamedRead<SubscribeResponse> {
         if (failure != null) {
             throw failure.asException();
         }
+        partitions.addAll(added.take());
         List<SubscribedPartition> open = new ArrayList<>();
         FetchRequest.Builder request = FetchRequest.newBuilder()
                 .setIsolation(Isolation.READ_COMMITTED)
                 .setMinBytes(1)
                 .setMaxBytes(maxBytes)
-                .setMaxWaitMillis(maxWaitMillis);
+                .setMaxWaitMillis(added.isStarting() ? Math.min(maxWaitMillis, STARTING_WAIT_MILLIS) : maxWaitMillis);
         turn = (turn + 1) % partitions.size();
         for (int i = 0; i < partitions.size(); i++) {
             SubscribedPartition partition = partitions.get((turn + i) % partitions.size());
@@ -110,6 +117,11 @@ final class FetchSubscription implements StreamedRead<SubscribeResponse> {
         return fault.endsBefore(partition.next()) && partition.hasRead();
     }
 
+    /** Whether a retry at this broker can succeed. If the fault names another broker, the client has to connect to that one. */
+    static boolean isTemporary(Fault fault) {
+        return fault.code().isRetryable() && !(fault.detail() instanceof Fault.Leader);
+    }
+
     @Override
     public boolean take(FetchResponse answer) {
         long now = deadlines.nanos().getAsLong();
@@ -120,17 +132,18 @@ final class FetchSubscription implements StreamedRead<SubscribeResponse> {
             if (result.hasError()) {
                 isFailing = true;
                 Fault fault = FaultCodec.decode(result.getError());
-                // If the fault names another broker, the client has to connect to that one.
-                if (!(fault.code().isRetryable() || isOldNews(partition, fault))
-                        || fault.detail() instanceof Fault.Leader
+                if (!(isTemporary(fault) || isOldNews(partition, fault))
                         || partition.failed(now) > deadlines.standard().toNanos()) {
-                    failure = fault;
+                    failure = SubscribeStart.explained(fault);
                 }
             } else {
                 partition.served();
                 isFound |= !result.getBatches().isEmpty();
                 messages.add(partition, WireBytes.owned(result.getBatches()));
             }
+        }
+        if (failure == null) {
+            added.look(partitions.size()); // A subscription that is fenced must claim nothing.
         }
         return isFound || !isFailing || failure != null;
     }

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 final class RecordMessages {
     static final int MESSAGE_BYTES = 128 << 10;
 
+    /** A record that would make a message larger is sent alone. By default, gRPC clients accept at most 4 MiB. */
+    private static final int SHARED_MESSAGE_BYTES = 1 << 20;
+
     /** A smaller message needs no grant. The rest of a small response is space for the fields around its last record. */
     private static final int FREE_MESSAGE_BYTES = Admission.SMALL_BYTES - (1 << 10);
 
@@ -155,6 +158,9 @@ final class RecordMessages {
             try {
                 if (isAtRecord || advance(run, mayHold)) {
                     isAtRecord = true;
+                    if (bytes > 0 && bytes + reader.recordBytes() > SHARED_MESSAGE_BYTES) {
+                        break;
+                    }
                     bytes += addRecord(run.partition(), message, bytes, mayHold);
                     if (missingBytes > 0) {
                         break;

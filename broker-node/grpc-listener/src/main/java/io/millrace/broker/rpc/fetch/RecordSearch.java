@@ -88,7 +88,7 @@ final class RecordSearch implements StreamedRead<SearchResponse> {
     }
 
     private FetchSubscription nextReading() {
-        return new FetchSubscription(plan.topic(), "", partitions, scan.messages(), deadlines);
+        return new FetchSubscription(plan.topic(), "", partitions, AddedPartitions.none(), scan.messages(), deadlines);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.millrace.broker.rpc.fetch;
 
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
 import io.millrace.v1.ClaimPart;
 import io.millrace.v1.ClaimRequest;
@@ -91,7 +92,19 @@ record SubscribeStart(
 
     private static void check(boolean isFailed, ErrorDetail error) {
         if (isFailed) {
-            throw FaultCodec.decode(error).asException();
+            throw explained(FaultCodec.decode(error)).asException();
         }
+    }
+
+    /** Adds the way out to a redirect. It may not help to follow it, since other partitions can have other leaders. */
+    static Fault explained(Fault fault) {
+        return fault.detail() instanceof Fault.Leader
+                ? new Fault(
+                        fault.code(),
+                        fault.message() + " To subscribe at any broker, send the metadata 'millrace-forward: true'.",
+                        fault.resource(),
+                        fault.effect(),
+                        fault.detail())
+                : fault;
     }
 }

@@ -127,7 +127,10 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
     static List<GroupEvent.InProgress> inHand(JoinRequest.Ping ping) {
         return ping.getInHandList().stream()
                 .map(one -> new GroupEvent.InProgress(
-                        partition(one.getTopicId(), one.getPartition()), one.getRecords(), one.getOldestMillis()))
+                        partition(one.getTopicId(), one.getPartition()),
+                        one.getRecords(),
+                        one.getOldestMillis(),
+                        one.getParkedKeys()))
                 .toList();
     }
 

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores records of clients without a batch encoder, at the leaders of their partitions. Thread safe. It blocks only
- * for the local part of a forwarded or atomic request. The grant of the request covers the memory.
+ * for the local part of a forwarded or atomic request, and to find how a retry was first routed. The grant of the request covers the memory.
  *
  * @param forwarding null: the broker is standalone
  * @param executor builds the responses
@@ -71,7 +71,7 @@ public record Publishing(
         }
         return others.scatter(
                 SplitCalls.publish(request.getTopic()),
-                routed(caller, request),
+                routed(caller, request, deadlineNanos),
                 deadlineNanos,
                 own -> publishHere(caller, own, deadlineNanos));
     }
@@ -91,7 +91,7 @@ public record Publishing(
                         here);
     }
 
-    private static JointRequest joint(PublishRequest request) {
+    private JointRequest joint(PublishRequest request) {
         Map<Integer, Long> ends = new HashMap<>();
         for (ExpectedEnd each : request.getExpectedEndsList()) {
             if (each.getOffset() < 0 || ends.put(each.getPartition(), each.getOffset()) != null) {
@@ -121,8 +121,9 @@ public record Publishing(
     }
 
     /** Sets the partition of each record. A record for which no partition is found has none, and is refused later. */
-    private PublishRequest routed(Caller caller, PublishRequest request) {
-        List<Integer> found = plain.route(caller, request.getTopic(), records(request), numbered(request));
+    private PublishRequest routed(Caller caller, PublishRequest request, long deadlineNanos) {
+        List<Integer> found =
+                plain.route(caller, request.getTopic(), records(request), numbered(request), deadlineNanos);
         PublishRequest.Builder routed = request.toBuilder();
         for (int i = 0; i < found.size(); i++) {
             if (found.get(i) >= 0) {
@@ -151,7 +152,7 @@ public record Publishing(
         return response.build();
     }
 
-    private static @Nullable NumberedRequest numbered(PublishRequest request) {
+    private @Nullable NumberedRequest numbered(PublishRequest request) {
         if (request.getProducer().isEmpty()) {
             return null;
         }
@@ -160,7 +161,7 @@ public record Publishing(
                     Topic.resource(request.getTopic()),
                     "The sequence number must not be negative, but is " + request.getSequence() + ".");
         }
-        return NumberedRequest.of(request.getProducer(), request.getSequence());
+        return NumberedRequest.of(request.getProducer(), request.getSequence(), plain.nowMillis());
     }
 
     private static List<PlainRecords.Plain> records(PublishRequest request) {

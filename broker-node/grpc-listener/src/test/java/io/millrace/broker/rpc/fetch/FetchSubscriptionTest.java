@@ -61,7 +61,12 @@ final class FetchSubscriptionTest {
 
     private FetchSubscription subscription(RecordMessages messages, SubscribedPartition... partitions) {
         return new FetchSubscription(
-                TOPIC, "", List.of(partitions), messages, new Deadlines(Duration.ofSeconds(30), nanos::get));
+                TOPIC,
+                "",
+                List.of(partitions),
+                AddedPartitions.none(),
+                messages,
+                new Deadlines(Duration.ofSeconds(30), nanos::get));
     }
 
     private static RecordMessages all() {

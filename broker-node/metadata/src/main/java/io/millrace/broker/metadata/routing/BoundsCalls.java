@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.routing;
 
+import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /** The Bounds call between brokers, which reads the offsets and sizes of partitions. Thread safe. */
 record BoundsCalls(Partitions partitions, Router router) {
@@ -29,34 +31,49 @@ record BoundsCalls(Partitions partitions, Router router) {
      * @param sinceMillis if positive, each log start is replaced by the first offset with this timestamp or a later one
      */
     Map<Integer, Bounds> read(Topic topic, Numbers wanted, long sinceMillis, long deadlineNanos) {
+        BoundsRequest options =
+                BoundsRequest.newBuilder().setSinceMillis(sinceMillis).build();
+        return new TreeMap<>(Maps.transformValues(ask(topic, wanted, options, deadlineNanos), BoundsCalls::decode));
+    }
+
+    Map<Integer, Integer> storedRecords(Topic topic, long producerId, int sequence, long deadlineNanos) {
+        BoundsRequest options = BoundsRequest.newBuilder()
+                .setProducerId(producerId)
+                .setSequence(sequence)
+                .build();
+        return ask(topic, Numbers.ALL, options, deadlineNanos).values().stream()
+                .filter(one -> one.getRequestRecords() > 0)
+                .collect(Collectors.toMap(PartitionBounds::getNumber, PartitionBounds::getRequestRecords));
+    }
+
+    private Map<Integer, PartitionBounds> ask(Topic topic, Numbers wanted, BoundsRequest options, long deadlineNanos) {
         ClusterImage image = partitions.image();
         Topic now = Partitions.asOf(image, topic);
         List<Integer> numbers = wanted.within(now.partitions().size()).boxed().toList();
-        return new TreeMap<>(ItemResult.orThrow(router.await(
+        return ItemResult.orThrow(router.await(
                 deadlineNanos,
                 scope -> router.byLeader(
                         scope,
                         numbers,
                         number -> CallTarget.partition(now, number),
                         CallPolicy.QUICK_FAILOVER,
-                        (leader, some) -> call(leader, now, some, sinceMillis)))));
+                        (leader, some) -> call(leader, now, some, options))));
     }
 
-    private CompletableFuture<Map<Integer, ItemResult<Bounds>>> call(
-            Destination leader, Topic topic, List<Integer> numbers, long sinceMillis) {
+    private CompletableFuture<Map<Integer, ItemResult<PartitionBounds>>> call(
+            Destination leader, Topic topic, List<Integer> numbers, BoundsRequest options) {
         ClusterImage image = partitions.image();
         Topic now = image.topic(topic.id());
         boolean areAllCreated = image.formats() >= Formats.THIRD && now != null && !now.isPending();
-        BoundsRequest request = BoundsRequest.newBuilder()
+        BoundsRequest request = options.toBuilder()
                 .setShard(leader.shard())
                 .setTopicId(IdBytes.of(topic.id()))
                 .setFrom(Collections.min(numbers))
                 .setTo(Collections.max(numbers) + 1)
-                .setSinceMillis(sinceMillis)
                 .build();
         return leader.call(PeerServiceGrpc.getBoundsMethod(), request).thenApply(response -> {
-            Map<Integer, ItemResult<Bounds>> found = new HashMap<>();
-            response.getPartitionsList().forEach(one -> found.put(one.getNumber(), ItemResult.of(decode(one))));
+            Map<Integer, ItemResult<PartitionBounds>> found = new HashMap<>();
+            response.getPartitionsList().forEach(one -> found.put(one.getNumber(), ItemResult.of(one)));
             // A shard omits fenced partitions, which must not appear to be empty.
             if (areAllCreated && !found.keySet().containsAll(numbers)) {
                 throw Faults.unavailable(topic.resource(), "A partition is moving to another shard. Try again.");
@@ -99,6 +116,10 @@ record BoundsCalls(Partitions partitions, Router router) {
                     .setOffloadedBytes(Math.min(status.bytes(), led.blockIndex().offloadedBytes(status.handle())))
                     .setOldestMillis(retention.oldestMillis())
                     .setExpiresMillis(retention.expiresMillis());
+            if (request.getProducerId() != 0) {
+                bounds.setRequestRecords(
+                        led.storedRecords(status.id(), request.getProducerId(), request.getSequence()));
+            }
             retention
                     .pins()
                     .forEach(pin -> bounds.addPinsBuilder()

@@ -352,6 +352,11 @@ public final class ShardCommands {
         return bounds.read(topic, wanted, 0, deadlineNanos);
     }
 
+    /** Returns the number of stored records of a named producer's recent request, for each partition that has some. */
+    public Map<Integer, Integer> storedRecords(Topic topic, long producerId, int sequence, long deadlineNanos) {
+        return bounds.storedRecords(topic, producerId, sequence, deadlineNanos);
+    }
+
     /** Returns for each partition the first offset with a timestamp or a later one, or else its end. Needs formats 4. */
     public Map<Integer, Long> offsetsAt(Topic topic, long timestampMillis, long deadlineNanos) {
         return Maps.transformValues(bounds.read(topic, Numbers.ALL, timestampMillis, deadlineNanos), Bounds::logStart);

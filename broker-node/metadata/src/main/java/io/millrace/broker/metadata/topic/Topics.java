@@ -459,6 +459,11 @@ public record Topics(
         return starts;
     }
 
+    /** As {@link ShardCommands#storedRecords}. */
+    public Map<Integer, Integer> storedRecords(Topic topic, long producerId, int sequence, long deadlineNanos) {
+        return commands.storedRecords(topic, producerId, sequence, deadlineNanos);
+    }
+
     /** Returns the offsets and sizes of some of the partitions, by number, from their leaders. */
     public Map<Integer, Bounds> bounds(Topic topic, Numbers wanted, long deadlineNanos) {
         return commands.bounds(topic, wanted, deadlineNanos);
