@@ -72,6 +72,7 @@
     <ratis.version>3.3.0</ratis.version>
     <re2j.version>1.8</re2j.version>
     <jmh.version>1.37</jmh.version>
+    <reactive-streams.version>1.0.4</reactive-streams.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snappy-java.version>1.1.10.13</snappy-java.version>
@@ -418,6 +419,35 @@
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>
         <version>${assertj.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.reactivestreams</groupId>
+        <artifactId>reactive-streams</artifactId>
+        <version>${reactive-streams.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.reactivestreams</groupId>
+        <artifactId>reactive-streams-tck-flow</artifactId>
+        <version>${reactive-streams.version}</version>
+        <exclusions>
+          <!-- Only TestNG's annotations and assertions are used. -->
+          <exclusion>
+            <groupId>junit</groupId>
+            <artifactId>junit</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>com.google.inject</groupId>
+            <artifactId>guice</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.apache.ant</groupId>
+            <artifactId>ant</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.yaml</groupId>
+            <artifactId>snakeyaml</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.awaitility</groupId>
@@ -787,7 +817,6 @@
         <!-- Tests with several brokers wait more than they work. -->
         <test.forks>2</test.forks>
         <large.forks>5</large.forks>
-        <it.forks>3</it.forks>
         <!-- G1 can use the whole heap for large messages. -->
         <test.collector>G1</test.collector>
       </properties>

@@ -7,6 +7,7 @@ import io.millrace.client.cluster.TopicImage;
 import io.millrace.client.consume.FetchSession;
 import io.millrace.client.consume.FetchSettings;
 import io.millrace.client.consume.PartitionId;
+import io.millrace.client.consume.RecordSink;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -26,6 +27,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -36,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * Records are prefetched up to a size limit.
  *
  * <p>Reading starts at the log start unless a seek or a claim sets another position. The consumer never skips records:
- * if one cannot be read, {@link #poll} keeps throwing until the caller seeks past it.
+ * if one cannot be read, {@link #poll} keeps throwing until the caller seeks past it. The polls in between return the
+ * records of the other partitions.
  */
 public final class Consumer implements AutoCloseable {
     final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
@@ -50,9 +53,6 @@ public final class Consumer implements AutoCloseable {
     private final ByteString claimant;
     private final AtomicBoolean wokenUp = new AtomicBoolean();
     private final Set<TopicPartition> assigned = new TreeSet<>();
-
-    /** Partitions that are assigned and have no position until the first poll. */
-    private final Set<TopicPartition> unresolved = new TreeSet<>();
 
     /** Present while this consumer is a member of a group. */
     private @Nullable PollingMember member;
@@ -109,12 +109,14 @@ public final class Consumer implements AutoCloseable {
         assigned.removeAll(ownerEpochs.keySet());
         ownerEpochs.clear();
         assigned.retainAll(wanted);
-        unresolved.retainAll(wanted);
         session.retain(ids(assigned));
-        for (TopicPartition each : wanted) {
-            if (assigned.add(each)) {
-                unresolved.add(each);
-            }
+        wanted.forEach(this::add);
+    }
+
+    /** Adds a partition that is read from its start, unless it is assigned already. Does not block. */
+    void add(TopicPartition partition) {
+        if (assigned.add(partition)) {
+            session.addAtStart(id(partition));
         }
     }
 
@@ -124,14 +126,21 @@ public final class Consumer implements AutoCloseable {
     }
 
     List<TopicPartition> partitionsOf(String topic) {
-        return IntStream.range(0, image(topic).partitionCount())
-                .mapToObj(each -> new TopicPartition(topic, each))
+        return partitionsIn(currentImage(topic));
+    }
+
+    static List<TopicPartition> partitionsIn(TopicImage image) {
+        return IntStream.range(0, image.partitionCount())
+                .mapToObj(each -> new TopicPartition(image.name(), each))
                 .toList();
     }
 
     private void check(Collection<TopicPartition> partitions) {
         for (TopicPartition each : partitions) {
             TopicImage image = image(each.topic());
+            if (!image.hasPartition(each.partition())) {
+                image = currentImage(each.topic());
+            }
             if (!image.hasPartition(each.partition())) {
                 throw Failures.of(
                         Fault.of(
@@ -152,6 +161,14 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
+    private TopicImage currentImage(String topic) {
+        try {
+            return cluster.current(topic, requestNanos);
+        } catch (FaultException e) {
+            throw Failures.of(e);
+        }
+    }
+
     public Set<TopicPartition> assignment() {
         return Set.copyOf(assigned);
     }
@@ -164,15 +181,7 @@ public final class Consumer implements AutoCloseable {
             throw new IllegalArgumentException("offset must be 0 or more, not " + offset);
         }
         requireAssigned(partition);
-        place(partition, offset);
-    }
-
-    private void place(TopicPartition partition, long offset) {
-        if (unresolved.remove(partition)) {
-            session.add(id(partition), offset, null);
-        } else {
-            session.seek(id(partition), offset);
-        }
+        session.seek(id(partition), offset);
     }
 
     /** Seeks to the first record with a timestamp at or after the instant, or to the log end if there is none. */
@@ -193,7 +202,7 @@ public final class Consumer implements AutoCloseable {
 
     void seekTo(Collection<TopicPartition> partitions, StartAt place) {
         partitions.forEach(this::requireAssigned);
-        admin.offsets(partitions, place).forEach((partition, found) -> place(partition, found.offset()));
+        admin.offsets(partitions, place).forEach((partition, found) -> session.seek(id(partition), found.offset()));
     }
 
     private void requireAssigned(TopicPartition partition) {
@@ -202,16 +211,26 @@ public final class Consumer implements AutoCloseable {
         }
     }
 
+    /** Looks up the log start of the partitions that have no position yet. */
     private void resolve() {
+        List<TopicPartition> unresolved =
+                assigned.stream().filter(each -> session.isAtStart(id(each))).toList();
         if (!unresolved.isEmpty()) {
-            seekTo(Set.copyOf(unresolved), StartAt.start());
+            seekTo(unresolved, StartAt.start());
         }
     }
 
     /** Returns the offset of the next record that {@link #poll} returns. */
     public long position(TopicPartition partition) {
         requireAssigned(partition);
-        resolve();
+        if (session.isAtStart(id(partition))) {
+            resolve();
+        }
+        return readTo(partition);
+    }
+
+    /** As {@link #position}, without blocking. It is at most the log start while that is unknown. */
+    long readTo(TopicPartition partition) {
         return session.position(id(partition));
     }
 
@@ -227,10 +246,14 @@ public final class Consumer implements AutoCloseable {
      * @throws FencedException if another consumer has claimed a partition
      */
     public List<ConsumerRecord> poll(Duration timeout) {
+        return poll(timeout, Integer.MAX_VALUE);
+    }
+
+    /** As {@link #poll(Duration)}, with a lower limit than {@code max.poll.records}. */
+    List<ConsumerRecord> poll(Duration timeout, int maxRecords) {
         PollingMember present = member;
-        return present == null
-                ? poll(timeout, config.maxPollRecords())
-                : present.poll(timeout, config.maxPollRecords());
+        int max = Math.min(maxRecords, config.maxPollRecords());
+        return present == null ? read(Waits.nanos(timeout), max) : present.poll(Waits.nanos(timeout), max);
     }
 
     /** Like {@link #poll(Duration)}, with deserialized keys and values. */
@@ -240,16 +263,23 @@ public final class Consumer implements AutoCloseable {
                 .toList();
     }
 
-    List<ConsumerRecord> poll(Duration timeout, int maxRecords) {
-        resolve();
+    /** Returns the next records, without the work of a group member. */
+    List<ConsumerRecord> read(long timeoutNanos, int maxRecords) {
+        return collect(sink -> session.poll(maxRecords, timeoutNanos, sink));
+    }
+
+    /** Returns the next records of one partition, at most as many as its demand. */
+    List<ConsumerRecord> readPartition(long timeoutNanos, ToIntFunction<TopicPartition> demand) {
+        return collect(sink -> session.pollPartition(
+                id -> demand.applyAsInt(new TopicPartition(id.topic(), id.partition())), timeoutNanos, sink));
+    }
+
+    private static List<ConsumerRecord> collect(ToIntFunction<RecordSink> poll) {
         List<ConsumerRecord> records = new ArrayList<>();
         try {
-            session.poll(
-                    maxRecords,
-                    timeout.toNanos(),
-                    (topic, partition, offset, timestamp, key, value, headers, leaderEpoch) ->
-                            records.add(new ConsumerRecord(
-                                    topic, partition, offset, timestamp, key, value, headers(headers), leaderEpoch)));
+            var unused = poll.applyAsInt((topic, partition, offset, timestamp, key, value, headers, leaderEpoch) ->
+                    records.add(new ConsumerRecord(
+                            topic, partition, offset, timestamp, key, value, headers(headers), leaderEpoch)));
         } catch (FaultException e) {
             throw Failures.of(e);
         }
@@ -278,6 +308,16 @@ public final class Consumer implements AutoCloseable {
         session.wakeup();
     }
 
+    /** Makes a waiting {@link #readPartition} check its demand again. */
+    void demandChanged() {
+        session.signal();
+    }
+
+    /** While a partition is held, none of its records are returned, not even prefetched ones. */
+    void hold(TopicPartition partition, boolean on) {
+        session.hold(id(partition), on);
+    }
+
     /** Returns whether {@link #wakeup} was called since the last call of this method. */
     boolean isWokenUp() {
         return wokenUp.getAndSet(false);
@@ -297,16 +337,12 @@ public final class Consumer implements AutoCloseable {
 
     private void pause(Collection<TopicPartition> partitions, boolean on) {
         partitions.forEach(this::requireAssigned);
-        resolve();
         partitions.forEach(each -> session.pause(id(each), on));
     }
 
     /** Returns the transient error that currently stalls a partition, such as an unreachable broker or no leader. */
     public Optional<MillraceException> trouble(TopicPartition partition) {
         requireAssigned(partition);
-        if (unresolved.contains(partition)) {
-            return Optional.empty();
-        }
         return Optional.ofNullable(session.trouble(id(partition))).map(fault -> Failures.of(fault, null));
     }
 
@@ -356,7 +392,7 @@ public final class Consumer implements AutoCloseable {
     /**
      * Claims partitions for a group, fencing their previous owners and replacing this consumer's assignment. Reading
      * starts at the group's committed offsets, or at {@code start} if there are none. If retention has deleted unread
-     * records, the result contains the lost range and reading resumes at the offset that the broker returns.
+     * records, the result contains the lost range and {@link #poll} throws until the caller seeks past it.
      */
     public Map<TopicPartition, ClaimedPosition> claim(
             String ofGroup, Collection<TopicPartition> partitions, StartAt start) {
@@ -364,7 +400,6 @@ public final class Consumer implements AutoCloseable {
         leave();
         Map<TopicPartition, ClaimedPosition> claimed = positions.claim(ofGroup, claimant, partitions, start);
         assigned.clear();
-        unresolved.clear();
         ownerEpochs.clear();
         session.retain(Set.of());
         claimed.forEach((partition, position) -> take(ofGroup, partition, position));
@@ -379,16 +414,22 @@ public final class Consumer implements AutoCloseable {
         session.add(
                 id(partition),
                 position.position(),
+                position.logEnd(),
                 GroupFence.newBuilder()
                         .setGroup(ofGroup)
                         .setOwnerEpoch(position.ownerEpoch())
                         .build());
     }
 
+    /** Moves to an offset that cannot be read, so that polls throw until the next seek. */
+    void failAt(TopicPartition partition, long offset, Fault why) {
+        session.seek(id(partition), offset);
+        session.fail(id(partition), why);
+    }
+
     /** Stops reading a partition. */
     void drop(TopicPartition partition) {
         assigned.remove(partition);
-        unresolved.remove(partition);
         ownerEpochs.remove(partition);
         session.drop(id(partition));
     }
@@ -420,7 +461,7 @@ public final class Consumer implements AutoCloseable {
         member = new PollingMember(
                 this,
                 members,
-                new Members.Profile(ofGroup, topics, start, "", "", Duration.ZERO, Duration.ZERO, false),
+                new Members.Profile(ofGroup, topics, start, "", "", Duration.ZERO, Duration.ZERO, false, true),
                 config.outOfRange() != ConsumerConfig.OutOfRange.FAIL,
                 System::nanoTime);
     }
@@ -429,7 +470,7 @@ public final class Consumer implements AutoCloseable {
         PollingMember present = member;
         if (present != null) {
             member = null;
-            present.leave();
+            Waits.despiteInterrupt(present::leave);
         }
     }
 
@@ -443,10 +484,7 @@ public final class Consumer implements AutoCloseable {
                 partition,
                 new Positions.Commit(session.position(id(partition)), epoch, session.leaderEpoch(id(partition)), "")));
         positions.commit(requireGroup(), commits);
-        PollingMember present = member;
-        if (present != null) {
-            present.finishAll();
-        }
+        commits.forEach((partition, commit) -> committed(partition, commit.position()));
     }
 
     /** Commits the given offsets, each the next offset to read. The partitions must be claimed. */
@@ -456,6 +494,7 @@ public final class Consumer implements AutoCloseable {
         next.forEach(
                 (partition, position) -> commits.put(partition, Positions.Commit.at(position, ownerEpoch(partition))));
         positions.commit(ofGroup, commits);
+        next.forEach(this::committed);
     }
 
     /** Returns the owner epoch of a partition that is read for a group. */
@@ -467,7 +506,7 @@ public final class Consumer implements AutoCloseable {
         return epoch;
     }
 
-    /** Records that a position was committed atomically with other data. */
+    /** Records that the application has committed a position. */
     void committed(TopicPartition partition, long position) {
         PollingMember present = member;
         if (present != null) {
@@ -500,8 +539,11 @@ public final class Consumer implements AutoCloseable {
     /** Stops fetching and leaves the group, without committing the records of the last poll. */
     @Override
     public void close() {
-        leave();
-        session.close();
-        closed.complete(null);
+        try {
+            leave();
+        } finally {
+            session.close();
+            closed.complete(null);
+        }
     }
 }

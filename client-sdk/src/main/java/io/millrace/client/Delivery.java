@@ -1,6 +1,7 @@
 package io.millrace.client;
 
 import io.millrace.client.lanes.Item;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -30,12 +31,13 @@ public final class Delivery {
 
     /** Marks the record as failed. It is redelivered after a backoff, up to the configured number of attempts. */
     public void fail(Throwable why) {
-        end(why);
+        end(Objects.requireNonNull(why, "why"));
     }
 
     private void end(@Nullable Throwable error) {
         if (hasEnded.compareAndSet(false, true)) {
             settling.settle(item, error);
+            settling.queue().wake();
         }
     }
 }

@@ -2,6 +2,7 @@ package io.millrace.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.client.lanes.Item;
+import java.util.Objects;
 import java.util.concurrent.Flow;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -39,20 +40,23 @@ final class Emitter implements Flow.Subscription {
     private boolean over;
 
     Emitter(Flow.Subscriber<? super Delivery> subscriber) {
-        this.subscriber = subscriber;
+        this.subscriber = Objects.requireNonNull(subscriber, "subscriber");
     }
 
     /** Starts the delivery, which waits for this call. */
     void begin(Subscription of) {
         try {
             subscriber.onSubscribe(this);
+        } catch (Throwable e) {
+            LOG.error("A reactive subscriber threw an exception; cancelling its subscription", e);
+            cancel();
         } finally {
             lock.lock();
             try {
                 subscription = of;
                 changed.signalAll();
                 if (cancelled) {
-                    of.closeSoon();
+                    of.cancel();
                 }
             } finally {
                 lock.unlock();
@@ -99,7 +103,7 @@ final class Emitter implements Flow.Subscription {
                 countOut();
                 subscriber.onNext(new Delivery(settling, next));
             }
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             LOG.error("A reactive subscriber threw an exception; cancelling its subscription", e);
             cancel();
         }
@@ -165,7 +169,8 @@ final class Emitter implements Flow.Subscription {
         lock.lock();
         try {
             if (count <= 0) {
-                misuse = new IllegalArgumentException("the number of requested items must be positive, not " + count);
+                misuse = new IllegalArgumentException(
+                        "the number of requested items must be positive (rule 3.9), not " + count);
                 stop();
             } else {
                 demand = demand + count < 0 ? Long.MAX_VALUE : demand + count;
@@ -191,7 +196,7 @@ final class Emitter implements Flow.Subscription {
         cancelled = true;
         changed.signalAll();
         if (subscription != null) {
-            subscription.closeSoon();
+            subscription.cancel();
         }
     }
 }

@@ -6,12 +6,12 @@ import io.millrace.client.member.GroupMember;
 import io.millrace.client.member.Standing;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.time.Time;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -26,12 +26,15 @@ import org.slf4j.LoggerFactory;
  * and is then released. It returns from ENDING to READING if the coordinator cancels the revocation. A partition that
  * is fenced is dropped from any state.
  *
+ * <p>A member that is cut off does not learn that it was replaced. So a partition's records are processed only within a
+ * session timeout after the coordinator or the partition's leader has confirmed the ownership. A commit is such a
+ * confirmation, and is sent even without progress while the coordinator is silent.
+ *
  * <p>Owned by the reader's thread. Claims and commits block while a shard has no leader. They run on another thread and
  * return their results as orders, so that the other partitions continue.
  */
 final class GroupAllotment implements PartitionSource {
     private static final Logger LOG = LoggerFactory.getLogger(GroupAllotment.class);
-    private static final int MAX_METADATA_CHARS = 4096;
 
     /**
      * Timeout of a claim. Partitions without a response are claimed again later; the other partitions of the call wait
@@ -52,7 +55,12 @@ final class GroupAllotment implements PartitionSource {
     /** The progress of a partition, in the form in which it is committed. */
     private record Mark(long position, String metadata) {
         static Mark of(Progress progress) {
-            return new Mark(progress.position(), progress.text(MAX_METADATA_CHARS));
+            return new Mark(progress.position(), progress.text(Progress.MAX_CHARS));
+        }
+
+        /** A committed offset never decreases, so a position that a seek has moved back is not committed. */
+        boolean replaces(Mark committed) {
+            return position >= committed.position && !equals(committed);
         }
     }
 
@@ -61,7 +69,16 @@ final class GroupAllotment implements PartitionSource {
         private State state = State.CLAIMING;
         private Mark committed = new Mark(-1, "");
 
-        Share(Duty duty) {
+        /** When the last claim or commit was sent that the leader accepted, by the clock of sessions. */
+        private long confirmedNanos;
+
+        private long ownedUntilNanos;
+        private boolean isDoubtful;
+        private boolean isHeld;
+        private boolean hasWarned;
+
+        Share(Duty duty, long claimedNanos) {
+            this.confirmedNanos = claimedNanos;
             this.duty = duty;
         }
     }
@@ -75,6 +92,7 @@ final class GroupAllotment implements PartitionSource {
     private final Executor orders;
     private final boolean mayLose;
     private final long commitNanos;
+    private final Time time;
     private final LongSupplier nanos;
     private final Map<TopicPartition, Share> shares = new TreeMap<>();
     private boolean isCommitting;
@@ -104,6 +122,7 @@ final class GroupAllotment implements PartitionSource {
             Executor orders,
             boolean mayLose,
             long commitNanos,
+            Time time,
             LongSupplier nanos) {
         this.group = group;
         this.consumer = consumer;
@@ -114,6 +133,7 @@ final class GroupAllotment implements PartitionSource {
         this.orders = orders;
         this.mayLose = mayLose;
         this.commitNanos = commitNanos;
+        this.time = time;
         this.nanos = nanos;
         this.nextCommitNanos = nanos.getAsLong() + commitNanos;
         this.nextClaimNanos = nanos.getAsLong();
@@ -122,6 +142,7 @@ final class GroupAllotment implements PartitionSource {
 
     @Override
     public long round() {
+        long confirmedNanos = member.confirmedNanos(); // before the standing, which is then at least as new
         Standing standing = member.standing();
         Fault ended = standing.ended();
         if (ended != null) {
@@ -130,10 +151,14 @@ final class GroupAllotment implements PartitionSource {
         Map<TopicPartition, Duty> duties = duties(standing);
         dropLost(duties);
         boolean isUrgent = false;
+        long untilCheck = Long.MAX_VALUE;
+        long sessionNow = time.nanos();
         for (Map.Entry<TopicPartition, Share> each : List.copyOf(shares.entrySet())) {
             Duty duty = duties.remove(each.getKey());
             if (duty != null && each.getValue().state != State.CLAIMING) {
-                isUrgent |= direct(each.getKey(), each.getValue(), duty.revoked());
+                untilCheck = Math.min(untilCheck, confirm(each.getKey(), each.getValue(), confirmedNanos, sessionNow));
+                isUrgent |= each.getValue().isDoubtful;
+                isUrgent |= direct(each.getKey(), each.getValue(), duty.revoked(), sessionNow);
             }
         }
         boolean isClaimDue = take(standing, duties);
@@ -147,7 +172,21 @@ final class GroupAllotment implements PartitionSource {
         }
         // While a commit is in progress, its completion starts the next round.
         long untilCommit = isCommitting ? commitNanos : Math.max(0, nextCommitNanos - now);
-        return isClaimDue ? Math.min(untilCommit, Math.max(0, nextClaimNanos - now)) : untilCommit;
+        long until = Math.min(untilCommit, untilCheck);
+        return isClaimDue ? Math.min(until, Math.max(0, nextClaimNanos - now)) : until;
+    }
+
+    /** Extends the ownership of a partition to its last confirmation. Returns when to check it again. */
+    private long confirm(TopicPartition partition, Share share, long byCoordinatorNanos, long now) {
+        long confirmed = byCoordinatorNanos - share.confirmedNanos > 0 ? byCoordinatorNanos : share.confirmedNanos;
+        long session = member.sessionNanos();
+        if (confirmed + session != share.ownedUntilNanos) {
+            share.ownedUntilNanos = confirmed + session;
+            handling.ownedUntil(partition, share.ownedUntilNanos);
+        }
+        long left = share.ownedUntilNanos - now;
+        share.isDoubtful = left <= session / 2;
+        return left <= 0 ? Long.MAX_VALUE : share.isDoubtful ? left : left - session / 2;
     }
 
     private static Map<TopicPartition, Duty> duties(Standing standing) {
@@ -173,29 +212,43 @@ final class GroupAllotment implements PartitionSource {
      * Continues a partition, or prepares its release. Returns true if only a commit is missing before it can be
      * released.
      */
-    private boolean direct(TopicPartition partition, Share share, boolean isRevoked) {
+    private boolean direct(TopicPartition partition, Share share, boolean isRevoked, long sessionNow) {
         if (isRevoked && share.state == State.READING) {
             handling.retire(partition);
-            consumer.pause(Set.of(partition));
             share.state = State.ENDING;
         }
-        if (share.state != State.ENDING || !handling.isQuiet(partition)) {
-            return false;
-        }
-        Progress progress = handling.progress(partition, consumer.position(partition));
-        if (!isRevoked) {
+        if (share.state == State.ENDING && !isRevoked && handling.isQuiet(partition)) {
+            Progress progress = progress(partition);
             handling.open(partition, progress, progress.position());
+            handling.ownedUntil(partition, share.ownedUntilNanos);
             consumer.seek(partition, progress.position());
-            consumer.resume(Set.of(partition));
             share.state = State.READING;
+        }
+        boolean isHeld = share.state == State.ENDING || share.ownedUntilNanos - sessionNow <= 0;
+        if (isHeld != share.isHeld) {
+            share.isHeld = isHeld;
+            consumer.hold(partition, isHeld);
+            if (isHeld && share.state == State.READING) {
+                LOG.warn(
+                        "Suspended partition {}: no broker has confirmed within the session timeout that this member of"
+                                + " group {} still owns it",
+                        partition,
+                        group);
+            }
+        }
+        if (share.state != State.ENDING || !isRevoked || !handling.isQuiet(partition)) {
             return false;
         }
-        if (!Mark.of(progress).equals(share.committed)) {
+        if (Mark.of(progress(partition)).replaces(share.committed)) {
             return true;
         }
         drop(partition);
         member.released(List.of(share.duty));
         return false;
+    }
+
+    private Progress progress(TopicPartition partition) {
+        return handling.progress(partition, consumer.readTo(partition));
     }
 
     /** Drops a partition. Running handlers may finish, but their results are ignored. */
@@ -227,7 +280,7 @@ final class GroupAllotment implements PartitionSource {
         if (claims.isEmpty() || nanos.getAsLong() - nextClaimNanos < 0) {
             return !claims.isEmpty();
         }
-        claims.forEach((partition, duty) -> shares.put(partition, new Share(duty)));
+        claims.forEach((partition, duty) -> shares.put(partition, new Share(duty, time.nanos())));
         calls.execute(() -> claim(standing, claims));
         return false;
     }
@@ -254,6 +307,7 @@ final class GroupAllotment implements PartitionSource {
     }
 
     private void commit(Map<TopicPartition, Positions.Commit> commits, Map<TopicPartition, Mark> marks) {
+        long sentNanos = time.nanos();
         List<TopicPartition> done = new ArrayList<>();
         Map<TopicPartition, MillraceException> refused = new TreeMap<>();
         MillraceException open = positions.tryCommit(group, commits, COMMIT_NANOS, done::add, refused::put);
@@ -267,7 +321,7 @@ final class GroupAllotment implements PartitionSource {
         }
         orders.execute(() -> {
             isCommitting = false;
-            onCommitted(commits, marks, done, refused);
+            onCommitted(commits, marks, done, refused, sentNanos);
         });
     }
 
@@ -288,30 +342,26 @@ final class GroupAllotment implements PartitionSource {
             }
             return;
         }
-        if (claimed.lostRecords() > 0) {
-            onLost(partition, claimed);
-        }
         share.state = State.READING;
         share.committed = new Mark(known.position(), known.metadata());
         Progress progress = Progress.parse(known.position(), known.metadata()).within(claimed.logEnd());
-        handling.open(partition, progress, claimed.position());
+        boolean isStopped = claimed.lostRecords() > 0 && !mayLose;
+        handling.open(partition, progress, isStopped ? claimed.lostFrom() : claimed.position());
         consumer.take(group, partition, claimed);
+        if (isStopped) {
+            consumer.failAt(partition, claimed.lostFrom(), loss(partition, claimed));
+        } else if (claimed.lostRecords() > 0) {
+            LOG.warn("{}: {}", partition, loss(partition, claimed).message());
+        }
     }
 
-    private void onLost(TopicPartition partition, ClaimedPosition position) {
-        String lost = "retention deleted records that the group had not read: offsets " + position.lostFrom() + " to "
-                + (position.lostTo() - 1) + " were never processed";
-        if (!mayLose) {
-            throw Failures.of(
-                    Fault.of(
-                            ErrorCode.OFFSET_OUT_OF_RANGE,
-                            "topic/" + partition,
-                            lost,
-                            new Fault.OffsetRange(
-                                    position.logStart(), position.logEnd(), position.lostFrom(), position.lostTo())),
-                    null);
-        }
-        LOG.warn("{}: {}", partition, lost);
+    private static Fault loss(TopicPartition partition, ClaimedPosition position) {
+        return Fault.of(
+                ErrorCode.OFFSET_OUT_OF_RANGE,
+                "topic/" + partition,
+                "retention deleted records that the group had not read: offsets " + position.lostFrom() + " to "
+                        + (position.lostTo() - 1) + " were never processed",
+                new Fault.OffsetRange(position.logStart(), position.logEnd(), position.lostFrom(), position.lostTo()));
     }
 
     private void commit() {
@@ -327,17 +377,33 @@ final class GroupAllotment implements PartitionSource {
         Map<TopicPartition, Mark> changed = new TreeMap<>();
         long behind = 0;
         for (Map.Entry<TopicPartition, Share> each : shares.entrySet()) {
-            if (each.getValue().state != State.CLAIMING) {
+            Share share = each.getValue();
+            if (share.state != State.CLAIMING) {
                 TopicPartition partition = each.getKey();
-                Mark mark = Mark.of(handling.progress(partition, consumer.position(partition)));
+                Progress progress = progress(partition);
+                Mark mark = Mark.of(progress);
+                warnIfCut(partition, share, progress);
                 behind += Math.max(0, consumer.knownEnd(partition) - mark.position());
-                if (!mark.equals(each.getValue().committed)) {
+                if (mark.replaces(share.committed)) {
                     changed.put(partition, mark);
+                } else if (share.isDoubtful) {
+                    changed.put(partition, share.committed);
                 }
             }
         }
         lag = behind;
         return changed;
+    }
+
+    private static void warnIfCut(TopicPartition partition, Share share, Progress progress) {
+        if (!share.hasWarned && progress.storedEnd() < progress.end()) {
+            share.hasWarned = true;
+            LOG.warn(
+                    "Partition {} has too many unfinished keys for one commit. After a restart, the records from offset {}"
+                            + " on are handled again. Retry or skip parked keys",
+                    partition,
+                    progress.storedEnd());
+        }
     }
 
     private Map<TopicPartition, Positions.Commit> commits(Map<TopicPartition, Mark> marks) {
@@ -363,15 +429,19 @@ final class GroupAllotment implements PartitionSource {
             Map<TopicPartition, Positions.Commit> commits,
             Map<TopicPartition, Mark> marks,
             Collection<TopicPartition> done,
-            Map<TopicPartition, MillraceException> refused) {
+            Map<TopicPartition, MillraceException> refused,
+            long sentNanos) {
         commits.forEach((partition, commit) -> {
             Share share = shares.get(partition);
             Mark mark = marks.get(partition);
             if (share == null || mark == null || share.duty.epoch() != commit.ownerEpoch()) {
                 return;
             }
-            if (done.contains(partition) || blocksRelease(share, refused.get(partition))) {
-                share.committed = mark;
+            if (done.contains(partition) || isOvertaken(refused.get(partition))) {
+                share.confirmedNanos = sentNanos;
+                if (mark.replaces(share.committed)) {
+                    share.committed = mark;
+                }
             } else if (refused.get(partition) instanceof FencedException fence) {
                 onFenced(partition, share, fence);
             } else {
@@ -384,11 +454,11 @@ final class GroupAllotment implements PartitionSource {
     }
 
     /**
-     * Whether the last commit of a revoked partition can never succeed, for example because a transaction with an unknown
-     * outcome has committed a higher offset. The next owner starts at the stored offset.
+     * Whether a commit can never succeed although this member owns the partition, for example because a transaction with an
+     * unknown outcome has committed a higher offset. The next owner starts at the stored offset.
      */
-    private static boolean blocksRelease(Share share, @Nullable MillraceException refusal) {
-        return share.state == State.ENDING && refusal != null && refusal.code() == ErrorCode.INVALID_POSITION;
+    private static boolean isOvertaken(@Nullable MillraceException refusal) {
+        return refusal != null && refusal.code() == ErrorCode.INVALID_POSITION;
     }
 
     private void onFenced(TopicPartition partition, Share share, FencedException fence) {
@@ -428,6 +498,7 @@ final class GroupAllotment implements PartitionSource {
                 LOG.warn("Timed out waiting for a pending request of group {} during close", group);
             }
             dropLost(duties(member.standing()));
+            shares.values().forEach(each -> each.isDoubtful = false);
             Map<TopicPartition, Mark> rest = changed();
             if (!rest.isEmpty()) {
                 MillraceException open = positions.tryCommit(

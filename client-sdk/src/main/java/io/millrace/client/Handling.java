@@ -11,6 +11,9 @@ interface Handling {
      */
     void open(TopicPartition partition, Progress from, long readFrom);
 
+    /** Starts records of a partition only until this time of the client's clock, unless a later call extends it. */
+    void ownedUntil(TopicPartition partition, long nanos);
+
     /** Starts no more records of a partition. Records that are being processed may finish. */
     void retire(TopicPartition partition);
 

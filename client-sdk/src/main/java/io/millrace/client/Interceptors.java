@@ -3,9 +3,13 @@ package io.millrace.client;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Combines the interceptors of a client into one; the first one is the outermost. Thread safe. */
 final class Interceptors {
+    private static final Logger LOG = LoggerFactory.getLogger(Interceptors.class);
+
     private final List<Interceptor> all;
     private final LongSupplier nanos;
 
@@ -31,17 +35,18 @@ final class Interceptors {
     SendCallback around(ProducerRecord record, SendCallback callback) {
         long begin = nanos.getAsLong();
         return (metadata, error) -> {
-            try {
-                onSent(record, nanos.getAsLong() - begin, error);
-            } finally {
-                callback.onCompletion(metadata, error);
-            }
+            onSent(record, nanos.getAsLong() - begin, error);
+            callback.onCompletion(metadata, error);
         };
     }
 
     private void onSent(ProducerRecord record, long took, @Nullable MillraceException error) {
         for (int i = all.size() - 1; i >= 0; i--) {
-            all.get(i).onSent(record, took, error);
+            try {
+                all.get(i).onSent(record, took, error);
+            } catch (Throwable e) {
+                LOG.error("Error in an interceptor after a send to topic {}", record.topic(), e);
+            }
         }
     }
 

@@ -23,6 +23,7 @@ record Members(ClusterView cluster, Positions positions, String clientId, Time t
      * @param instance a static name that survives restarts of the process; empty: none
      * @param session the session timeout; zero: the broker's default
      * @param handover how long the member may keep a partition that is assigned to another one; zero: no limit
+     * @param leavesOnClose false: the partitions stay with the instance until its session times out
      */
     record Profile(
             String group,
@@ -32,7 +33,8 @@ record Members(ClusterView cluster, Positions positions, String clientId, Time t
             String rack,
             Duration session,
             Duration handover,
-            boolean byLag) {}
+            boolean byLag,
+            boolean leavesOnClose) {}
 
     /**
      * Joins a group, in the background.
@@ -62,6 +64,7 @@ record Members(ClusterView cluster, Positions positions, String clientId, Time t
                         (int) profile.session().toMillis(),
                         (int) profile.handover().toMillis(),
                         profile.byLag(),
+                        profile.leavesOnClose(),
                         cluster.backoff()),
                 inHand,
                 () -> orders.execute(() -> {}),
@@ -80,6 +83,7 @@ record Members(ClusterView cluster, Positions positions, String clientId, Time t
                 orders,
                 mayLose,
                 commitInterval.toNanos(),
+                time,
                 System::nanoTime);
     }
 }

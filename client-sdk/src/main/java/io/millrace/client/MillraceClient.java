@@ -6,6 +6,7 @@ import io.millrace.client.cluster.Routing;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.ConnectionSettings;
 import io.millrace.client.transport.Connections;
+import io.millrace.client.transport.TlsFiles;
 import io.millrace.common.Threads;
 import io.millrace.time.Time;
 import java.security.SecureRandom;
@@ -59,7 +60,8 @@ public final class MillraceClient implements AutoCloseable {
                         config.forward(),
                         config.token(),
                         TlsConfig.files(config.tls()),
-                        config.namespace())));
+                        config.namespace(),
+                        isRenewable(config) ? config.requestTimeout() : Duration.ZERO)));
     }
 
     private MillraceClient(ClientConfig config, Time time, List<Interceptor> interceptors, Connections connections) {
@@ -68,8 +70,8 @@ public final class MillraceClient implements AutoCloseable {
         this.interceptors = new Interceptors(interceptors, System::nanoTime);
         this.connections = connections;
         this.background = background(name);
-        if (!(config.token() instanceof TokenSource.Fixed)) {
-            var unused = background.scheduleWithFixedDelay(connections::renewLogin, 1, 1, TimeUnit.SECONDS);
+        if (isRenewable(config)) {
+            var unused = background.scheduleWithFixedDelay(connections::renewCredentials, 1, 1, TimeUnit.SECONDS);
         }
         this.cluster = new ClusterView(
                 BrokerAddress.parseList(config.bootstrap()),
@@ -97,6 +99,12 @@ public final class MillraceClient implements AutoCloseable {
                 random,
                 config.requestTimeout().toNanos());
         this.admin = new Admin(cluster, positions, config.requestTimeout().toNanos());
+    }
+
+    /** Returns whether the credentials are in files, which another program may replace. */
+    private static boolean isRenewable(ClientConfig config) {
+        TlsFiles tls = TlsConfig.files(config.tls());
+        return !(config.token() instanceof TokenSource.Fixed) || (tls != null && tls.certificate() != null);
     }
 
     /** Uses two threads: one may wait long for a response while the other still refreshes the metadata. */
@@ -323,8 +331,11 @@ public final class MillraceClient implements AutoCloseable {
      */
     @Override
     public void close() {
-        resources.close();
-        background.shutdownNow();
-        connections.close();
+        try {
+            resources.close();
+        } finally {
+            background.shutdownNow();
+            connections.close();
+        }
     }
 }

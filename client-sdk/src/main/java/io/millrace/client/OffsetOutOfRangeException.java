@@ -1,6 +1,8 @@
 package io.millrace.client;
 
 import io.millrace.error.Fault;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OffsetOutOfRangeException extends MillraceException {
     private static final long serialVersionUID = 1L;
+
+    private static final Pattern PARTITION = Pattern.compile("topic/(.+)/(\\d{1,9})");
 
     private final long logStart;
     private final long logEnd;
@@ -23,6 +27,19 @@ public final class OffsetOutOfRangeException extends MillraceException {
         this.logEnd = range.logEnd();
         this.lostFrom = range.lostFrom();
         this.lostTo = range.lostTo();
+    }
+
+    /**
+     * Returns the partition in which to seek.
+     *
+     * @throws IllegalStateException if the error is not about one partition; that of a poll always is
+     */
+    public TopicPartition topicPartition() {
+        Matcher partition = PARTITION.matcher(resource());
+        if (!partition.matches()) {
+            throw new IllegalStateException("the error is about " + resource() + ", not about a partition");
+        }
+        return new TopicPartition(partition.group(1), Integer.parseInt(partition.group(2)));
     }
 
     /** Returns the log start offset, or -1 if unknown. */

@@ -41,7 +41,7 @@ final class OpenResources {
         open.remove(close);
     }
 
-    /** Closes all resources, the newest first. */
+    /** Closes all resources, the newest first, and then throws the first failure. */
     void close() {
         List<Runnable> all;
         synchronized (this) {
@@ -50,6 +50,20 @@ final class OpenResources {
             open.clear();
         }
         Collections.reverse(all);
-        all.forEach(Runnable::run);
+        RuntimeException first = null;
+        for (Runnable close : all) {
+            try {
+                Waits.despiteInterrupt(close);
+            } catch (RuntimeException e) {
+                if (first == null) {
+                    first = e;
+                } else {
+                    first.addSuppressed(e);
+                }
+            }
+        }
+        if (first != null) {
+            throw first;
+        }
     }
 }

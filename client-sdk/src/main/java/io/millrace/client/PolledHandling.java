@@ -16,10 +16,13 @@ final class PolledHandling implements Handling {
         finished.put(partition, readFrom);
     }
 
-    /** Marks all records below this position as finished. */
+    /** Marks the records below this position as finished, and no others. */
     void finish(TopicPartition partition, long position) {
-        finished.computeIfPresent(partition, (any, before) -> Math.max(before, position));
+        finished.computeIfPresent(partition, (any, before) -> position);
     }
+
+    @Override
+    public void ownedUntil(TopicPartition partition, long nanos) {}
 
     @Override
     public void retire(TopicPartition partition) {}
@@ -31,7 +34,7 @@ final class PolledHandling implements Handling {
 
     @Override
     public Progress progress(TopicPartition partition, long readTo) {
-        return Progress.at(finished.getOrDefault(partition, readTo));
+        return Progress.at(Math.min(readTo, finished.getOrDefault(partition, readTo)));
     }
 
     @Override

@@ -38,9 +38,14 @@ final class PollingMember {
                 "millrace-consumer-" + profile.group());
     }
 
-    /** Marks all records that were returned so far as finished. */
-    void finishAll() {
-        consumer.assignment().forEach(each -> handling.finish(each, consumer.position(each)));
+    /** Marks all records that were returned so far as finished. A seek counts once the log is known to reach it. */
+    private void finishAll() {
+        for (TopicPartition each : consumer.assignment()) {
+            long position = consumer.readTo(each);
+            if (position <= consumer.knownEnd(each)) {
+                handling.finish(each, position);
+            }
+        }
     }
 
     /** Called when a position was committed by other means, so that this member does not commit it again. */
@@ -54,12 +59,12 @@ final class PollingMember {
         isHeld = now;
     }
 
-    List<ConsumerRecord> poll(Duration timeout, int maxRecords) {
+    List<ConsumerRecord> poll(long timeoutNanos, int maxRecords) {
         if (isHeld) {
-            return consumer.poll(timeout, maxRecords);
+            return consumer.read(timeoutNanos, maxRecords);
         }
         finishAll();
-        long deadline = nanos.getAsLong() + timeout.toNanos();
+        long deadline = nanos.getAsLong() + timeoutNanos;
         while (true) {
             for (Runnable each = orders.poll(); each != null; each = orders.poll()) {
                 each.run();
@@ -75,7 +80,7 @@ final class PollingMember {
 
     private List<ConsumerRecord> read(long timeoutNanos, int maxRecords) {
         try {
-            return consumer.poll(Duration.ofNanos(timeoutNanos), maxRecords);
+            return consumer.read(timeoutNanos, maxRecords);
         } catch (MillraceException e) {
             if (allotment.isSettled(e)) {
                 return List.of();

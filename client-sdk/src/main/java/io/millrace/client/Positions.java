@@ -275,7 +275,7 @@ public final class Positions {
         try {
             List<GroupPosition> positions = new ArrayList<>();
             calls.forEachPartition(
-                    IntStream.range(0, cluster.topic(topic, timeoutNanos).partitionCount())
+                    IntStream.range(0, cluster.current(topic, timeoutNanos).partitionCount())
                             .boxed()
                             .toList(),
                     each -> topic,

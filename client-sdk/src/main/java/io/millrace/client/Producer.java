@@ -32,6 +32,9 @@ import org.slf4j.LoggerFactory;
  * <p>While brokers are unreachable, records stay in the buffer and fail after {@link ProducerConfig#deliveryTimeout()}.
  * When the buffer is full, {@code send} blocks for up to {@link ProducerConfig#maxBlock()} and then fails with
  * {@code OVERLOADED}.
+ *
+ * <p>Callbacks and the dependent actions of futures run on the producer's thread, so they must not block. If one joins
+ * the future of a send of this producer, it gets an {@link IllegalStateException}.
  */
 public final class Producer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Producer.class);
@@ -82,7 +85,7 @@ public final class Producer implements AutoCloseable {
      * @throws IllegalStateException if the producer is closed
      */
     public CompletableFuture<RecordMetadata> send(ProducerRecord record) {
-        CompletableFuture<RecordMetadata> future = new CompletableFuture<>();
+        CompletableFuture<RecordMetadata> future = new SendFuture<>(sender);
         if (interceptors.isEmpty()) {
             take(record, future);
         } else {
@@ -129,7 +132,8 @@ public final class Producer implements AutoCloseable {
                     record.key(),
                     record.value(),
                     headers(record.headers()),
-                    slot);
+                    slot,
+                    !interceptors.isEmpty());
         } catch (FaultException e) {
             throw Failures.of(e);
         }
@@ -168,7 +172,7 @@ public final class Producer implements AutoCloseable {
      */
     public void close(Duration timeout) {
         try {
-            sender.close(timeout.toNanos());
+            Waits.despiteInterrupt(() -> sender.close(Waits.nanos(timeout)));
         } catch (FaultException e) {
             throw Failures.of(e);
         } finally {
@@ -221,7 +225,7 @@ public final class Producer implements AutoCloseable {
                         future.completeExceptionally(error);
                     }
                 }
-            } catch (RuntimeException e) {
+            } catch (Throwable e) {
                 LOG.error("Error in a send callback", e);
             }
         }

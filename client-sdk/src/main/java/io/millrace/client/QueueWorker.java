@@ -39,7 +39,7 @@ public final class QueueWorker implements AutoCloseable {
             return true;
         });
         try {
-            return over.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return over.get(Waits.nanos(timeout), TimeUnit.NANOSECONDS);
         } catch (java.util.concurrent.TimeoutException e) {
             return false;
         } catch (java.util.concurrent.ExecutionException e) {

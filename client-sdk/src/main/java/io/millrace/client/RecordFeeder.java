@@ -1,12 +1,11 @@
 package io.millrace.client;
 
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,6 +15,15 @@ import org.slf4j.LoggerFactory;
  */
 final class RecordFeeder {
     private static final Logger LOG = LoggerFactory.getLogger(RecordFeeder.class);
+
+    /** A read returns after this time at the latest, so that parked keys are retried on time. */
+    private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** A read returns after about this number of records, so that commits and handovers do not wait. */
+    private static final int ROUND_RECORDS = 1000;
+
+    /** A seek discards the prefetched records, so fewer finished ones than this are read and ignored instead. */
+    private static final long MIN_SKIPPED_OFFSETS = 10_000;
 
     private final Consumer consumer;
     private final WorkQueue queue;
@@ -31,6 +39,7 @@ final class RecordFeeder {
         this.consumer = consumer;
         this.queue = queue;
         this.maxParked = maxParked;
+        queue.listen(consumer::nudge, consumer::demandChanged);
     }
 
     /** Runs a task on the reader's thread soon. Any thread may call it. */
@@ -41,8 +50,7 @@ final class RecordFeeder {
 
     /** Interrupts the wait of {@link #read}. Any thread may call it. */
     void wakeup() {
-        queue.callOff();
-        consumer.wakeup();
+        consumer.nudge();
     }
 
     void runOrders() {
@@ -51,14 +59,28 @@ final class RecordFeeder {
         }
     }
 
-    /** Reads as many records as the queue accepts. Waits for capacity and for records, at most for the timeout each. */
+    /** Reads the partitions in turns, as far as the queue has room. Waits for the first records, at most for the timeout. */
     void read(long timeoutNanos) {
-        int room = queue.awaitRoom(timeoutNanos);
-        if (room > 0) {
-            List<ConsumerRecord> records = consumer.poll(Duration.ofNanos(timeoutNanos), room);
-            queue.add(records);
+        queue.resumeDue().forEach(this::readAgain);
+        if (!paused.isEmpty()) {
             paused.retainAll(consumer.assignment());
-            records.stream().map(ConsumerRecord::topicPartition).distinct().forEach(this::holdBack);
+            List.copyOf(paused).forEach(this::holdBack);
+        }
+        queue.spillStuck();
+        long waitNanos = Math.min(timeoutNanos, MAX_WAIT_NANOS);
+        for (int count = 0; count < ROUND_RECORDS; waitNanos = 0) {
+            List<ConsumerRecord> records = consumer.readPartition(waitNanos, queue::room);
+            if (records.isEmpty()) {
+                return;
+            }
+            TopicPartition partition = records.get(0).topicPartition();
+            queue.add(partition, records);
+            long wanted = queue.nextWanted(partition);
+            if (wanted - consumer.readTo(partition) >= MIN_SKIPPED_OFFSETS) {
+                consumer.seek(partition, wanted);
+            }
+            holdBack(partition);
+            count += records.size();
         }
     }
 
@@ -66,8 +88,8 @@ final class RecordFeeder {
         boolean isFull = queue.left(partition) >= maxParked;
         if (isFull && paused.add(partition)) {
             LOG.warn(
-                    "Paused partition {}: {} records are blocked by parked keys. Retry or skip some keys to"
-                            + " resume",
+                    "Paused partition {}: {} records are blocked by parked, failing or stuck keys. To resume, retry or"
+                            + " skip parked keys",
                     partition,
                     maxParked);
             consumer.pause(Set.of(partition));
@@ -78,14 +100,17 @@ final class RecordFeeder {
 
     /** Resumes a parked key: its records are read again. */
     void resume(ParkedKey key, boolean skip) {
-        TopicPartition partition = key.topicPartition();
-        OptionalLong from = queue.resume(partition, key.offset(), skip);
-        if (from.isPresent() && from.getAsLong() < consumer.position(partition)) {
-            consumer.seek(partition, from.getAsLong());
+        if (queue.resume(key.topicPartition(), key.offset(), skip)) {
+            readAgain(key.topicPartition());
         }
-        if (paused.contains(partition)) {
-            holdBack(partition);
+    }
+
+    private void readAgain(TopicPartition partition) {
+        long from = queue.nextWanted(partition);
+        if (from < consumer.readTo(partition)) {
+            consumer.seek(partition, from);
         }
+        holdBack(partition);
     }
 
     void close() {

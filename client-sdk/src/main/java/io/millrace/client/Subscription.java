@@ -25,6 +25,9 @@ public final class Subscription implements AutoCloseable {
     /** How long handlers may take to end after an interrupt. */
     private static final long INTERRUPTED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** How long a cancelled stream waits for its deliveries. Its operators may have discarded them. */
+    private static final long CANCELLED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final RecordFeeder intake;
     private final PartitionSource allotment;
     private final WorkQueue queue;
@@ -34,6 +37,7 @@ public final class Subscription implements AutoCloseable {
     private final Thread reader;
     final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
     private volatile boolean closing;
+    private volatile boolean isCancelled;
 
     /** @param afterwards runs when all handlers have ended */
     Subscription(
@@ -59,17 +63,17 @@ public final class Subscription implements AutoCloseable {
     }
 
     private void run() {
-        RuntimeException failure = null;
+        Throwable failure = null;
         try {
             while (!closing) {
                 round();
             }
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             failure = e;
         }
         try {
             finish();
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             if (failure == null) {
                 failure = e;
             } else {
@@ -101,7 +105,9 @@ public final class Subscription implements AutoCloseable {
      */
     private void finish() {
         queue.retire();
-        if (!queue.awaitQuiet(drainTimeout.toNanos())) {
+        if (isCancelled) {
+            queue.awaitQuiet(Math.min(CANCELLED_NANOS, drainTimeout.toNanos()));
+        } else if (!queue.awaitQuiet(drainTimeout.toNanos())) {
             LOG.warn("Interrupting handlers that are still running after the drain timeout of {}", drainTimeout);
             workers.forEach(Thread::interrupt);
             queue.awaitQuiet(INTERRUPTED_NANOS);
@@ -115,7 +121,7 @@ public final class Subscription implements AutoCloseable {
         }
     }
 
-    /** Returns the number of records read but not yet processed, excluding those of parked keys. */
+    /** Returns the number of records read but not yet processed, excluding those that wait behind a parked or failing key. */
     public int inFlight() {
         return queue.inFlight();
     }
@@ -162,7 +168,7 @@ public final class Subscription implements AutoCloseable {
      */
     public boolean await(Duration timeout) throws InterruptedException {
         try {
-            ended.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
+            ended.get(Waits.nanos(timeout), TimeUnit.NANOSECONDS);
             return true;
         } catch (TimeoutException e) {
             return false;
@@ -182,8 +188,13 @@ public final class Subscription implements AutoCloseable {
         }
     }
 
-    /** Starts to close the subscription, without waiting as {@link #close} does. */
-    void closeSoon() {
+    /** Starts to close the subscription of a reactive stream, and returns at once. */
+    void cancel() {
+        isCancelled = true;
+        closeSoon();
+    }
+
+    private void closeSoon() {
         closing = true;
         queue.retire();
         intake.wakeup();

@@ -1,6 +1,8 @@
 package io.millrace.client;
 
 import io.millrace.client.cluster.Backoff;
+import io.millrace.client.lanes.Capacity;
+import io.millrace.client.lanes.Lanes;
 import io.millrace.client.lanes.Retries;
 import io.millrace.common.Threads;
 import java.time.Duration;
@@ -28,6 +30,9 @@ public final class SubscriptionBuilder {
     private Duration sessionTimeout = Duration.ZERO;
     private Duration handoverTimeout = Duration.ZERO;
     private boolean isByLag;
+    private boolean leavesOnClose = true;
+    private boolean isInPartitionOrder;
+    private Duration parkedRetry = Duration.ZERO;
     private StartAt start = StartAt.start();
     private int workers = 1;
     private int maxInFlight = 1000;
@@ -49,7 +54,8 @@ public final class SubscriptionBuilder {
     /**
      * Sets the consumer group ({@code group}). The subscription shares the partitions with the other members, resumes
      * from the committed offsets, and commits its progress. A rebalance pauses only the partitions that move. There is
-     * no limit on processing time. Without a group, the subscription reads all partitions and does not commit.
+     * no limit on processing time. Without a group, the subscription reads all partitions, also those that
+     * are added later, and does not commit.
      */
     public SubscriptionBuilder group(String name) {
         this.group = name;
@@ -62,6 +68,15 @@ public final class SubscriptionBuilder {
      */
     public SubscriptionBuilder instance(String name) {
         this.instance = name;
+        return this;
+    }
+
+    /**
+     * Keeps the partitions of a static member after {@link Subscription#close}, until its session times out
+     * ({@code leave.on.close=false}). A restart within that time then causes no rebalance. Requires {@link #instance}.
+     */
+    public SubscriptionBuilder keepPartitionsOnClose() {
+        this.leavesOnClose = false;
         return this;
     }
 
@@ -108,20 +123,36 @@ public final class SubscriptionBuilder {
         return this;
     }
 
-    /** Sets the number of handler threads ({@code workers}). Default: 1, which handles all records in read order. */
+    /**
+     * Handles the records of each partition one at a time, in offset order ({@code partition.order}). A failed record
+     * then delays or parks its whole partition. By default, only records with the same key wait for each other.
+     */
+    public SubscriptionBuilder inPartitionOrder() {
+        this.isInPartitionOrder = true;
+        return this;
+    }
+
+    /**
+     * Sets the number of handler threads ({@code workers}). Default: 1. Even then, other keys overtake a record that is
+     * retried, unless {@link #inPartitionOrder} is set.
+     */
     public SubscriptionBuilder workers(int count) {
         this.workers = Settings.intWithin("workers", count, 1, 10_000);
         return this;
     }
 
-    /** Sets the maximum number of records read but not yet processed ({@code max.in.flight}). Default: 1000. */
+    /**
+     * Sets the maximum number of records read but not yet processed ({@code max.in.flight}). Half of it is reserved for
+     * the topics' partitions in equal parts. A partition that is added to a topic gets its part even beyond the limit.
+     * Default: 1000.
+     */
     public SubscriptionBuilder maxInFlight(int records) {
         this.maxInFlight = Settings.intWithin("max.in.flight", records, 1, 1 << 20);
         return this;
     }
 
     /**
-     * Sets the maximum number of records per partition that are blocked by parked keys ({@code max.parked}). At this
+     * Sets the maximum number of records per partition that are blocked by parked, failing or stuck keys ({@code max.parked}). At this
      * limit the partition is paused until some keys are resumed. Records that were already fetched can exceed it.
      * Default: 100,000.
      */
@@ -143,6 +174,15 @@ public final class SubscriptionBuilder {
     public SubscriptionBuilder backoff(Duration first, Duration longest) {
         this.backoff = Settings.within("backoff.millis", first, Duration.ofMillis(1), Duration.ofHours(1));
         this.backoffMax = Settings.within("backoff.max.millis", longest, first, Duration.ofDays(1));
+        return this;
+    }
+
+    /**
+     * Retries each parked key after this time, with all its attempts ({@code parked.retry.millis}). So the subscription
+     * recovers from an outage of any length. Default: 0, which waits for {@link Subscription#retry}.
+     */
+    public SubscriptionBuilder retryParkedAfter(Duration pause) {
+        this.parkedRetry = Settings.within("parked.retry.millis", pause, Duration.ZERO, Duration.ofDays(1));
         return this;
     }
 
@@ -203,6 +243,9 @@ public final class SubscriptionBuilder {
         settings.millis("session.timeout.millis", this::sessionTimeout);
         settings.millis("handover.timeout.millis", this::handoverTimeout);
         settings.flag("by.lag", value -> isByLag = value);
+        settings.flag("leave.on.close", value -> leavesOnClose = value);
+        settings.flag("partition.order", value -> isInPartitionOrder = value);
+        settings.millis("parked.retry.millis", this::retryParkedAfter);
         settings.integer("workers", value -> workers(Settings.intWithin("workers", value, 1, Integer.MAX_VALUE)));
         settings.integer(
                 "max.in.flight",
@@ -267,6 +310,9 @@ public final class SubscriptionBuilder {
         if (skipsPoison && deadLetterTopic != null) {
             throw new IllegalArgumentException("skip.poison and dead.letter.topic are mutually exclusive");
         }
+        if (!leavesOnClose && instance.isEmpty()) {
+            throw new IllegalArgumentException("leave.on.close=false requires an instance name");
+        }
         Consumer reader = client.reader(
                 rack.isEmpty() ? consumer : consumer.toBuilder().rack(rack).build());
         try {
@@ -282,14 +328,14 @@ public final class SubscriptionBuilder {
 
     private Subscription prepare(
             Consumer reader, BiFunction<WorkQueue, Settling, List<Runnable>> work, Runnable afterwards) {
-        WorkQueue queue = new WorkQueue(
-                maxInFlight,
-                consumer.prefetchBytes(),
-                new Retries(attempts, new Backoff(backoff.toNanos(), backoffMax.toNanos())),
-                client.time(),
-                client.random());
         Set<TopicPartition> partitions = new TreeSet<>();
         topics.forEach(topic -> partitions.addAll(reader.partitionsOf(topic)));
+        Retries retries =
+                new Retries(attempts, new Backoff(backoff.toNanos(), backoffMax.toNanos()), parkedRetry.toNanos());
+        WorkQueue queue = new WorkQueue(
+                new Capacity(maxInFlight, consumer.prefetchBytes(), partitions.size()),
+                new Lanes<>(retries, isInPartitionOrder, client.random()),
+                client.time());
         String name = client.nextSubscription();
         PoisonPolicy policy = skipsPoison ? PoisonPolicy.SKIP : PoisonPolicy.PARK;
         Runnable atEnd = afterwards;
@@ -308,17 +354,25 @@ public final class SubscriptionBuilder {
         RecordFeeder intake = new RecordFeeder(reader, queue, maxParked);
         String ofGroup = group;
         PartitionSource allotment = ofGroup == null
-                ? new FixedAllotment(reader, queue, partitions, start, commitInterval.toNanos(), System::nanoTime)
+                ? new WholeTopics(
+                        client.cluster(), reader, queue, partitions, start, commitInterval.toNanos(), System::nanoTime)
                 : member(ofGroup, reader, queue, intake, name);
         return new Subscription(intake, allotment, queue, drainTimeout, threads, atEnd, name);
     }
 
     private PartitionSource member(String ofGroup, Consumer reader, WorkQueue queue, RecordFeeder intake, String name) {
-        queue.onQuiet(intake::wakeup);
         return client.members()
                 .join(
                         new Members.Profile(
-                                ofGroup, topics, start, instance, rack, sessionTimeout, handoverTimeout, isByLag),
+                                ofGroup,
+                                topics,
+                                start,
+                                instance,
+                                rack,
+                                sessionTimeout,
+                                handoverTimeout,
+                                isByLag,
+                                leavesOnClose),
                         reader,
                         queue,
                         queue::inHand,

@@ -6,12 +6,14 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** What a consumer reads in one transaction. Unless that commits, closing returns the consumer to where it began. */
 final class TransactionInput implements AutoCloseable {
     private final Consumer consumer;
     private final Positions positions;
+    private final LongSupplier nanos;
     private final String group;
     private final @Nullable PollingMember member;
     /** The first offset of each partition that is not known to be committed. */
@@ -19,8 +21,10 @@ final class TransactionInput implements AutoCloseable {
 
     private final Map<TopicPartition, Long> ends = new HashMap<>();
     private List<ConsumerRecord> records = List.of();
+    private long polledNanos;
 
-    TransactionInput(Consumer consumer, Positions positions) {
+    TransactionInput(Consumer consumer, Positions positions, LongSupplier nanos) {
+        this.nanos = nanos;
         this.consumer = consumer;
         this.positions = positions;
         this.group = consumer.requireGroup();
@@ -28,8 +32,9 @@ final class TransactionInput implements AutoCloseable {
     }
 
     /** Returns whether there are records. The group then neither commits nor revokes anything until {@link #close}. */
-    boolean poll(Duration timeout) {
-        records = List.copyOf(consumer.poll(timeout));
+    boolean poll(Duration timeout, int maxRecords) {
+        records = List.copyOf(consumer.poll(timeout, maxRecords));
+        polledNanos = nanos.getAsLong();
         if (records.isEmpty()) {
             return false;
         }
@@ -43,6 +48,11 @@ final class TransactionInput implements AutoCloseable {
 
     List<ConsumerRecord> records() {
         return records;
+    }
+
+    /** Returns the time since the poll returned. */
+    long ageNanos() {
+        return nanos.getAsLong() - polledNanos;
     }
 
     void addOffsetsTo(Transaction transaction) {

@@ -79,6 +79,10 @@ final class TransactionSession {
         return fenced;
     }
 
+    Duration timeout() {
+        return timeout;
+    }
+
     String resource() {
         return "transaction/" + id;
     }

@@ -3,6 +3,7 @@ package io.millrace.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 
 /**
  * Runs the transactions of one transactional ID, one at a time. Created by {@link MillraceClient#transactions}.
@@ -23,6 +24,8 @@ public final class Transactions {
     private final TransactionSession session;
     private final Interceptors interceptors;
     private final Positions positions;
+    private final TransactionSize size;
+    private final LongSupplier nanos = System::nanoTime;
     private final AtomicBoolean isRunning = new AtomicBoolean();
 
     /** The work of a transaction. */
@@ -35,6 +38,7 @@ public final class Transactions {
         this.session = session;
         this.interceptors = interceptors;
         this.positions = positions;
+        this.size = new TransactionSize(session.timeout().toNanos());
     }
 
     /**
@@ -84,7 +88,7 @@ public final class Transactions {
     /**
      * Polls a consumer, and processes its records in a transaction that also commits their offsets. Further polls in the
      * handler belong to the same transaction. After any exception it is safe to call this method again: the consumer
-     * returns to the first record that was not committed.
+     * returns to the first record that was not committed, and the next transaction takes fewer records.
      *
      * @param consumer has joined a group or claimed partitions; do not call its {@code commit}, or poll it elsewhere
      * @param timeout of the poll
@@ -92,19 +96,23 @@ public final class Transactions {
      */
     public <E extends Exception> int run(
             Consumer consumer, Duration timeout, TransactionHandler<List<ConsumerRecord>, E> handler) throws E {
-        try (TransactionInput input = new TransactionInput(consumer, positions)) {
+        try (TransactionInput input = new TransactionInput(consumer, positions, nanos)) {
+            boolean isCommitted = false;
             try {
                 run(transaction -> {
-                    if (input.poll(timeout)) {
+                    if (input.poll(timeout, size.maxRecords())) {
                         handler.handle(transaction, input.records());
                         input.addOffsetsTo(transaction);
                     }
                 });
+                isCommitted = true;
             } catch (MillraceException e) {
                 if (input.recover(e)) {
                     return 0;
                 }
                 throw e;
+            } finally {
+                size.ended(input.records().size(), input.ageNanos(), isCommitted);
             }
             input.committed();
             return input.records().size();

@@ -2,8 +2,9 @@ package io.millrace.client;
 
 import io.millrace.error.ErrorCode;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Iterator;
+import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,9 @@ import java.util.function.Function;
  * {@link NewTopic#beside}, and keep the keys or omit them. Use a transformation only on the consumer's thread.
  */
 public final class Transformation {
+    /** The output of one write, unless a single input record has more. */
+    private static final int WRITE_BYTES = 1 << 20;
+
     private final AtomicWrites writes;
     private final Positions positions;
     private final Consumer consumer;
@@ -43,52 +47,100 @@ public final class Transformation {
     }
 
     /**
-     * Transforms the records of one {@link Consumer#poll}. Safe to call again after any exception: only the records
+     * Transforms the records of one {@link Consumer#poll}, in as many writes as their results need. The results of one
+     * record must fit into one batch. Safe to call again after any exception: only the records
      * whose results were not stored are read again.
      *
      * @return the number of input records processed and committed
      */
     public int run(Duration timeout) {
-        Map<TopicPartition, List<ConsumerRecord>> open = new LinkedHashMap<>();
+        Map<TopicPartition, Deque<ConsumerRecord>> open = new LinkedHashMap<>();
         for (ConsumerRecord record : consumer.poll(timeout)) {
-            open.computeIfAbsent(record.topicPartition(), partition -> new ArrayList<>())
+            open.computeIfAbsent(record.topicPartition(), partition -> new ArrayDeque<>())
                     .add(record);
         }
         int settled = 0;
+        RuntimeException first = null;
         try {
-            for (Iterator<Map.Entry<TopicPartition, List<ConsumerRecord>>> each =
-                            open.entrySet().iterator();
-                    each.hasNext(); ) {
-                Map.Entry<TopicPartition, List<ConsumerRecord>> next = each.next();
-                settled += transform(next.getKey(), next.getValue());
-                each.remove();
+            for (Deque<ConsumerRecord> records : open.values()) {
+                try {
+                    settled += transform(records);
+                } catch (RetriableException | IndeterminateException | CancelledException e) {
+                    throw e;
+                } catch (RuntimeException e) {
+                    first = first == null ? e : first; // The other partitions do not depend on this one's records.
+                }
             }
         } finally {
-            open.forEach((partition, records) ->
-                    consumer.seek(partition, records.get(0).offset()));
+            open.forEach((partition, records) -> {
+                if (!records.isEmpty()) {
+                    consumer.seek(partition, records.getFirst().offset());
+                }
+            });
+        }
+        if (first != null) {
+            throw first;
         }
         return settled;
     }
 
-    private int transform(TopicPartition partition, List<ConsumerRecord> records) {
-        AtomicWrite write = new AtomicWrite(writes).commit(consumer, records);
-        records.forEach(record -> change.apply(record).forEach(write::add));
+    /** An input record and its output. */
+    private record Result(ConsumerRecord input, List<ProducerRecord> output) {}
+
+    /** Transforms the records of one partition. Removes those that need not be read again, and counts the committed ones. */
+    private int transform(Deque<ConsumerRecord> records) {
+        TopicPartition partition = records.getFirst().topicPartition();
+        int count = records.size();
         try {
-            write.send();
-            return records.size();
+            List<Result> results = new ArrayList<>();
+            long bytes = 0;
+            for (ConsumerRecord record : List.copyOf(records)) {
+                Result result = new Result(record, List.copyOf(change.apply(record)));
+                long more = result.output().stream()
+                        .mapToLong(each -> RecordSize.of(each.key(), each.value(), each.headers()))
+                        .sum();
+                if (bytes + more > WRITE_BYTES && !results.isEmpty()) {
+                    write(results, records);
+                    results.clear();
+                    bytes = 0;
+                }
+                results.add(result);
+                bytes += more;
+            }
+            write(results, records);
+            return count;
         } catch (FencedException e) {
             if (consumer.member() == null) {
                 throw e;
             }
             // Another member owns the partition; the next poll revokes it from this consumer.
-            return 0;
+            return count - records.size();
         } catch (InvalidRequestException e) {
             if (e.code() != ErrorCode.INVALID_POSITION) {
                 throw e;
             }
             // An earlier request with an unknown result has been stored after all.
+            int committed = count - records.size();
             consumer.seek(partition, position(partition));
-            return 0;
+            records.clear();
+            return committed;
+        }
+    }
+
+    /** Stores the results of the first records, in several writes if the topic's limit requires it. */
+    private void write(List<Result> results, Deque<ConsumerRecord> records) {
+        AtomicWrite write = new AtomicWrite(writes)
+                .commit(consumer, results.stream().map(Result::input).toList());
+        results.forEach(result -> result.output().forEach(write::add));
+        try {
+            write.send();
+            results.forEach(stored -> records.removeFirst());
+        } catch (InvalidRequestException e) {
+            if (e.code() != ErrorCode.BATCH_TOO_LARGE || results.size() == 1) {
+                throw e;
+            }
+            write(results.subList(0, results.size() / 2), records);
+            write(results.subList(results.size() / 2, results.size()), records);
         }
     }
 

@@ -2,40 +2,39 @@ package io.millrace.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.client.consume.PartitionId;
+import io.millrace.client.lanes.Capacity;
 import io.millrace.client.lanes.Item;
 import io.millrace.client.lanes.Lanes;
 import io.millrace.client.lanes.ParkedLane;
 import io.millrace.client.lanes.Poison;
 import io.millrace.client.lanes.Progress;
-import io.millrace.client.lanes.Retries;
 import io.millrace.client.lanes.Track;
 import io.millrace.client.member.InProgress;
 import io.millrace.time.Time;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the records of a subscription from its reader to its workers, in the order of its {@link Lanes}. The one
- * reader waits for free capacity, and the workers wait for records. Thread safe: it has one lock, which is held
- * briefly.
+ * reader adds what each partition has room for, and the workers wait for records. Thread safe: it has one lock, which
+ * is held briefly. Listeners are called without it.
  */
 final class WorkQueue implements Handling {
-    private final int maxRecords;
-    private final long maxBytes;
+    private final Capacity capacity;
     private final Time time;
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition work = lock.newCondition();
-    private final Condition eased = lock.newCondition();
+    private final Condition quiet = lock.newCondition();
 
     @GuardedBy("lock")
     private final Lanes<ConsumerRecord> lanes;
@@ -47,30 +46,31 @@ final class WorkQueue implements Handling {
     @GuardedBy("lock")
     private final Map<TopicPartition, Track<ConsumerRecord>> dropped = new TreeMap<>();
 
+    /** Partitions of which the reader was told that they have no room. */
     @GuardedBy("lock")
-    private boolean calledOff;
+    private final Set<Track<ConsumerRecord>> full = new HashSet<>();
 
     @GuardedBy("lock")
     private boolean ended;
 
-    /** Called when a partition that must be released has no running handlers any more. */
-    private volatile Runnable onQuiet = () -> {};
+    private volatile Runnable onNeed = () -> {};
+    private volatile Runnable onRoom = () -> {};
 
-    /**
-     * @param maxRecords maximum number of records in memory
-     * @param maxBytes reading pauses at this size; the records that were read last may exceed it
-     */
-    WorkQueue(int maxRecords, long maxBytes, Retries retries, Time time, RandomGenerator random) {
-        this.maxRecords = maxRecords;
-        this.maxBytes = maxBytes;
+    WorkQueue(Capacity capacity, Lanes<ConsumerRecord> lanes, Time time) {
+        this.capacity = capacity;
         this.time = time;
-        this.lanes = new Lanes<>(retries, random);
+        this.lanes = lanes;
     }
 
     // ---- for the reader
 
-    void onQuiet(Runnable listener) {
-        onQuiet = listener;
+    /**
+     * @param need called when a partition can be released, or must be read again
+     * @param room called when a partition may have room again
+     */
+    void listen(Runnable need, Runnable room) {
+        onNeed = need;
+        onRoom = room;
     }
 
     @Override
@@ -85,25 +85,42 @@ final class WorkQueue implements Handling {
         }
     }
 
-    void add(List<ConsumerRecord> records) {
+    @Override
+    public void ownedUntil(TopicPartition partition, long nanos) {
         lock.lock();
         try {
-            for (ConsumerRecord each : records) {
-                Track<ConsumerRecord> track = tracks.get(each.topicPartition());
-                if (track != null) {
-                    lanes.take(track, each.offset(), each.key(), each, bytes(each));
-                }
-            }
-            work.signalAll();
+            lanes.ownedUntil(track(partition), nanos);
+            wakeWorker();
         } finally {
             lock.unlock();
         }
     }
 
-    private static int bytes(ConsumerRecord record) {
-        byte[] key = record.key();
-        byte[] value = record.value();
-        return (key == null ? 0 : key.length) + (value == null ? 0 : value.length);
+    /** Adds the next records of a partition. */
+    void add(TopicPartition partition, List<ConsumerRecord> records) {
+        lock.lock();
+        try {
+            Track<ConsumerRecord> track = track(partition);
+            for (ConsumerRecord each : records) {
+                lanes.take(
+                        track,
+                        each.offset(),
+                        each.key(),
+                        each,
+                        RecordSize.of(each.key(), each.value(), each.headers()));
+            }
+            wakeWorker();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Wakes one worker if a record is ready or will be. Each worker that takes a record wakes the next one. */
+    @GuardedBy("lock")
+    private void wakeWorker() {
+        if (lanes.isWaiting()) {
+            work.signal();
+        }
     }
 
     @GuardedBy("lock")
@@ -115,45 +132,27 @@ final class WorkQueue implements Handling {
         return found;
     }
 
-    /**
-     * Returns how many more records the queue accepts. Waits while there is little capacity, until the timeout or
-     * {@link #callOff}.
-     */
-    int awaitRoom(long timeoutNanos) {
+    /** Returns how many more records of a partition the queue accepts. */
+    int room(TopicPartition partition) {
         lock.lock();
         try {
-            long left = timeoutNanos;
-            while (!isEased() && left > 0 && !calledOff) {
-                left = eased.awaitNanos(left);
+            Track<ConsumerRecord> track = tracks.get(partition);
+            if (track == null || lanes.isRetired(track)) {
+                return 0;
             }
-            calledOff = false;
-            return isEased() ? maxRecords - lanes.heldRecords() : 0;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return 0;
+            int room = room(track);
+            if (room == 0) {
+                full.add(track);
+            }
+            return room;
         } finally {
             lock.unlock();
         }
     }
 
-    /**
-     * Requires a quarter of the capacity to be free, and not only one place: fetching few records at a time is
-     * expensive.
-     */
     @GuardedBy("lock")
-    private boolean isEased() {
-        return lanes.heldRecords() <= maxRecords - (maxRecords + 3) / 4 && lanes.heldBytes() < maxBytes;
-    }
-
-    /** Makes a waiting {@link #awaitRoom}, or else the next one, return. */
-    void callOff() {
-        lock.lock();
-        try {
-            calledOff = true;
-            eased.signalAll();
-        } finally {
-            lock.unlock();
-        }
+    private int room(Track<ConsumerRecord> track) {
+        return capacity.room(lanes.held(track), lanes.held(), tracks.size());
     }
 
     @Override
@@ -168,7 +167,7 @@ final class WorkQueue implements Handling {
         }
     }
 
-    /** Returns the number of records of parked keys for which only the offset is kept. */
+    /** Returns the number of records of parked and failing keys for which only the offset is kept. */
     int left(TopicPartition partition) {
         lock.lock();
         try {
@@ -180,20 +179,58 @@ final class WorkQueue implements Handling {
     }
 
     /**
-     * Resumes a parked key.
+     * Resumes a parked key, and returns false if the partition is not read any more.
      *
      * @param skip true: without the record that failed
-     * @return the offset at which to read again; empty: there is nothing to read again, or the key is not parked any
-     *     more
      */
-    OptionalLong resume(TopicPartition partition, long offset, boolean skip) {
+    boolean resume(TopicPartition partition, long offset, boolean skip) {
         lock.lock();
         try {
             Track<ConsumerRecord> track = tracks.get(partition);
-            if (track == null || lanes.parked(track).stream().noneMatch(each -> each.offset() == offset)) {
-                return OptionalLong.empty();
+            if (track != null) {
+                lanes.resume(track, offset, skip);
             }
-            return lanes.resume(track, offset, skip);
+            return track != null;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Resumes the keys that have recovered or are due for a retry, and returns their partitions. */
+    List<TopicPartition> resumeDue() {
+        lock.lock();
+        try {
+            long now = time.nanos();
+            List<TopicPartition> resumed = new ArrayList<>();
+            for (Map.Entry<TopicPartition, Track<ConsumerRecord>> each : tracks.entrySet()) {
+                if (lanes.resumeDue(each.getValue(), now)) {
+                    resumed.add(each.getKey());
+                }
+            }
+            wakeWorker();
+            return resumed;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Makes room for the records of other keys, if a worker is idle while a stuck key fills its partition's room. */
+    void spillStuck() {
+        lock.lock();
+        try {
+            if (!full.isEmpty() && lock.hasWaiters(work)) {
+                lanes.spillStuck(full, time.nanos());
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns the lowest offset of a partition that must be read. */
+    long nextWanted(TopicPartition partition) {
+        lock.lock();
+        try {
+            return lanes.nextWanted(track(partition));
         } finally {
             lock.unlock();
         }
@@ -216,6 +253,7 @@ final class WorkQueue implements Handling {
             Track<ConsumerRecord> track = tracks.remove(partition);
             if (track != null) {
                 lanes.retire(track);
+                full.remove(track);
                 dropped.put(partition, track);
             }
         } finally {
@@ -255,7 +293,7 @@ final class WorkQueue implements Handling {
         try {
             long left = timeoutNanos;
             while (!isQuiet() && left > 0) {
-                left = eased.awaitNanos(left);
+                left = quiet.awaitNanos(left);
             }
             return isQuiet();
         } catch (InterruptedException e) {
@@ -303,12 +341,15 @@ final class WorkQueue implements Handling {
                 long now = time.nanos();
                 Item<ConsumerRecord> next = lanes.next(now);
                 if (next != null) {
+                    wakeWorker();
                     return next;
                 }
-                time.await(lock, work, lanes.pauseNanos(now).orElse(Long.MAX_VALUE));
+                try {
+                    time.await(lock, work, lanes.pauseNanos(now).orElse(Long.MAX_VALUE));
+                } catch (InterruptedException e) {
+                    // The interrupt was meant for a handler that has returned. Only the end of the queue ends a worker.
+                }
             }
-            return null;
-        } catch (InterruptedException e) {
             return null;
         } finally {
             lock.unlock();
@@ -316,15 +357,15 @@ final class WorkQueue implements Handling {
     }
 
     void finished(Item<ConsumerRecord> item) {
-        boolean isLast;
+        Runnable news;
         lock.lock();
         try {
             lanes.finished(item);
-            isLast = hasEnded(item);
+            news = hasEnded(item);
         } finally {
             lock.unlock();
         }
-        tellReader(isLast);
+        news.run();
     }
 
     /**
@@ -332,51 +373,63 @@ final class WorkQueue implements Handling {
      * finish or park it.
      */
     boolean failed(Item<ConsumerRecord> item, boolean hopeless) {
-        boolean isLast;
+        Runnable news;
         lock.lock();
         try {
             if (!lanes.failed(item, hopeless, time.nanos())) {
                 return false;
             }
-            isLast = hasEnded(item);
+            news = hasEnded(item);
         } finally {
             lock.unlock();
         }
-        tellReader(isLast);
+        news.run();
         return true;
     }
 
     void park(Item<ConsumerRecord> item, String error) {
-        boolean isLast;
+        Runnable news;
         lock.lock();
         try {
-            lanes.park(item, new Poison(item.failures(), error, time.instant()));
-            isLast = hasEnded(item);
+            lanes.park(item, new Poison(item.failures(), error, time.instant()), time.nanos());
+            news = hasEnded(item);
         } finally {
             lock.unlock();
         }
-        tellReader(isLast);
+        news.run();
     }
 
-    /**
-     * Called when the handling of a record has ended. Returns true if it was the last running one of a partition that
-     * must be released.
-     */
+    /** Called when the handling of a record has ended, on any thread. Returns what the reader must be told. */
     @GuardedBy("lock")
-    private boolean hasEnded(Item<ConsumerRecord> item) {
-        eased.signalAll();
-        return lanes.isLast(item);
-    }
-
-    private void tellReader(boolean isLast) {
-        if (isLast) {
-            onQuiet.run();
+    private Runnable hasEnded(Item<ConsumerRecord> item) {
+        quiet.signalAll();
+        if (lanes.needsReader(item)) {
+            return onNeed;
         }
+        Track<ConsumerRecord> track = lanes.track(item);
+        // A partition that is empty now may have freed the room that others share.
+        boolean isAwaited =
+                !full.isEmpty() && (full.contains(track) || lanes.held(track).records() == 0);
+        if (isAwaited && room(track) > 0) {
+            full.clear();
+            return onRoom;
+        }
+        return () -> {};
     }
 
     // ---- for any thread
 
-    /** Returns the number of records that are being handled, and the age of the oldest one, by partition. */
+    /** Called after a record has ended on a thread that does not take the next one. */
+    void wake() {
+        lock.lock();
+        try {
+            wakeWorker();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns the partitions that have running records or parked keys. */
     Map<PartitionId, InProgress> inHand() {
         lock.lock();
         try {
@@ -384,10 +437,12 @@ final class WorkQueue implements Handling {
             Map<PartitionId, InProgress> hands = new HashMap<>();
             tracks.forEach((partition, track) -> {
                 int running = lanes.running(track);
-                if (running > 0) {
+                int parked = lanes.parkedCount(track);
+                if (running > 0 || parked > 0) {
                     long oldest = TimeUnit.NANOSECONDS.toMillis(now - lanes.oldestNanos(track, now));
                     hands.put(
-                            new PartitionId(partition.topic(), partition.partition()), new InProgress(running, oldest));
+                            new PartitionId(partition.topic(), partition.partition()),
+                            new InProgress(running, oldest, parked));
                 }
             });
             return hands;
@@ -399,7 +454,7 @@ final class WorkQueue implements Handling {
     int inFlight() {
         lock.lock();
         try {
-            return lanes.heldRecords();
+            return lanes.held().records();
         } finally {
             lock.unlock();
         }

@@ -526,6 +526,8 @@ class ConsumerTest {
             assertThat(consumer.claim("g", List.of(P0), StartAt.start()).values())
                     .singleElement()
                     .satisfies(claimed -> assertThat(claimed.lostRecords()).isEqualTo(30));
+            assertThatThrownBy(() -> consumer.poll(LONG)).isInstanceOf(OffsetOutOfRangeException.class);
+            consumer.seekToStart(List.of(P0));
             assertThat(values(read(consumer, 70))).startsWith("v30");
         }
     }

@@ -168,6 +168,9 @@ final class FakeBroker implements AutoCloseable {
     private Server server;
     private final int port;
 
+    /** The port that the cluster names for this broker. */
+    private volatile int advertisedPort;
+
     /** A fetch that waits. */
     private static final class Parked {
         private final FetchRequest request;
@@ -190,6 +193,7 @@ final class FakeBroker implements AutoCloseable {
         this.lock = state.lock;
         this.server = start(FreePorts.take(1).get(0)); // a restart needs the same port
         this.port = server.getPort();
+        this.advertisedPort = port;
         synchronized (lock) {
             state.brokers.add(this);
             this.id = state.brokers.size();
@@ -228,7 +232,18 @@ final class FakeBroker implements AutoCloseable {
     }
 
     String address() {
-        return "127.0.0.1:" + port;
+        return "127.0.0.1:" + advertisedPort;
+    }
+
+    int port() {
+        return port;
+    }
+
+    /** From now on, clients reach this broker through a link. */
+    FakeLink link() {
+        FakeLink link = new FakeLink(port);
+        advertisedPort = link.port();
+        return link;
     }
 
     void script(Script next) {
@@ -236,7 +251,10 @@ final class FakeBroker implements AutoCloseable {
     }
 
     Endpoint endpoint() {
-        return Endpoint.newBuilder().setHost("127.0.0.1").setPort(port).build();
+        return Endpoint.newBuilder()
+                .setHost("127.0.0.1")
+                .setPort(advertisedPort)
+                .build();
     }
 
     /** From now on this broker says that another leads. */
@@ -286,6 +304,14 @@ final class FakeBroker implements AutoCloseable {
         @Override
         public <Q, R> ServerCall.Listener<Q> interceptCall(
                 ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+            String token = state.token;
+            String shown = headers.get(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER));
+            if (token != null && !("Bearer " + token).equals(shown)) {
+                StatusRuntimeException refusal =
+                        status(Fault.of(ErrorCode.UNAUTHENTICATED, "", "the token has expired"));
+                call.close(refusal.getStatus(), refusal.getTrailers());
+                return new ServerCall.Listener<>() {};
+            }
             ServerCall.Listener<Q> told = next.startCall(call, headers);
             return new ServerCall.Listener<>() {
                 @Override
@@ -520,6 +546,13 @@ final class FakeBroker implements AutoCloseable {
         }
     }
 
+    private void checkId(String topic, ByteString id) {
+        if (!id.isEmpty() && !id.equals(state.find(topic).id)) {
+            throw Fault.of(ErrorCode.UNKNOWN_TOPIC, "topic/" + topic, "another topic of this name")
+                    .asException();
+        }
+    }
+
     private ProduceResult refused(Fault fault) {
         return ProduceResult.newBuilder().setError(faults.encode(fault)).build();
     }
@@ -530,11 +563,8 @@ final class FakeBroker implements AutoCloseable {
         }
         try {
             checkLeader(part.getTopic(), part.getPartition());
-            FakeState.FakeTopic topic = state.find(part.getTopic());
-            if (!part.getTopicId().isEmpty() && !part.getTopicId().equals(topic.id)) {
-                throw Fault.of(ErrorCode.UNKNOWN_TOPIC, "topic/" + part.getTopic(), "another topic of this name")
-                        .asException();
-            }
+            checkId(part.getTopic(), part.getTopicId());
+            state.check(part.getBatch().toByteArray());
             FakePartition.Appended appended = partition(part.getTopic(), part.getPartition())
                     .append(
                             part.getBatch().toByteArray(),
@@ -668,6 +698,7 @@ final class FakeBroker implements AutoCloseable {
                     throw Fault.of(refused, "", "refused by the script").asException();
                 }
                 checkLeader(part.getTopic(), part.getPartition());
+                checkId(part.getTopic(), part.getTopicId());
                 checkFence(part);
                 FakePartition partition = partition(part.getTopic(), part.getPartition());
                 result.setLogStart(partition.logStart()).setLogEnd(partition.logEnd());
@@ -740,7 +771,7 @@ final class FakeBroker implements AutoCloseable {
                     }
                     row.ownerEpoch = part.getOwnerEpoch() == 0 ? row.ownerEpoch + 1 : part.getOwnerEpoch();
                     response.addResults(ClaimResult.newBuilder()
-                            .setPosition(Math.max(row.position, partition.logStart()))
+                            .setPosition(row.position)
                             .setOwnerEpoch(row.ownerEpoch)
                             .setLogStart(partition.logStart())
                             .setLogEnd(partition.logEnd())
@@ -768,7 +799,15 @@ final class FakeBroker implements AutoCloseable {
                     if (row == null || row.ownerEpoch != part.getOwnerEpoch()) {
                         response.addResults(CommitResult.newBuilder()
                                 .setError(faults.encode(fenced(row).fault())));
+                    } else if (part.getPosition() < row.position
+                            || part.getPosition()
+                                    > partition(part.getTopic(), part.getPartition())
+                                            .logEnd()) {
+                        response.addResults(CommitResult.newBuilder()
+                                .setError(faults.encode(Fault.of(ErrorCode.INVALID_POSITION, "", "out of range"))));
                     } else {
+                        state.onCommit.accept(
+                                new TopicPartition(part.getTopic(), part.getPartition()), part.getPosition());
                         row.position = part.getPosition();
                         row.committed = true;
                         row.metadata = part.getMetadata();

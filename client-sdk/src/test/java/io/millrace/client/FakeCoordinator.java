@@ -65,7 +65,7 @@ final class FakeCoordinator {
                     heard.add(request);
                     if (request.hasHello() && broker != at) {
                         say(to, moved());
-                        to.onCompleted();
+                        end(to);
                     } else if (request.hasHello()) {
                         member = hello(request.getHello(), to);
                     } else if (member != null && member.to == to) {
@@ -79,7 +79,9 @@ final class FakeCoordinator {
 
             @Override
             public void onCompleted() {
-                to.onCompleted();
+                synchronized (state.lock) {
+                    end(to);
+                }
             }
         };
     }
@@ -91,8 +93,16 @@ final class FakeCoordinator {
     }
 
     private static void say(StreamObserver<JoinResponse> to, JoinResponse message) {
+        ifPresent(() -> to.onNext(message));
+    }
+
+    private static void end(StreamObserver<JoinResponse> to) {
+        ifPresent(to::onCompleted);
+    }
+
+    private static void ifPresent(Runnable send) {
         try {
-            to.onNext(message);
+            send.run();
         } catch (IllegalStateException | StatusRuntimeException e) {
             // The member has gone: as with a real coordinator, nobody is told.
             assert e.getMessage() != null;
@@ -149,7 +159,7 @@ final class FakeCoordinator {
             share();
         } else if (request.hasLeave()) {
             remove(member);
-            member.to.onCompleted();
+            end(member.to);
         }
     }
 
@@ -170,7 +180,7 @@ final class FakeCoordinator {
                                     .setReason(reason)
                                     .setMessage("by the test"))
                             .build());
-            member.to.onCompleted();
+            end(member.to);
             remove(member);
         }
     }
@@ -181,7 +191,7 @@ final class FakeCoordinator {
             at = broker;
             for (Member each : members.values()) {
                 say(each.to, moved());
-                each.to.onCompleted();
+                end(each.to);
             }
         }
     }
@@ -192,7 +202,7 @@ final class FakeCoordinator {
         }
     }
 
-    private void share() {
+    void share() {
         List<Member> all = List.copyOf(members.values());
         if (all.isEmpty()) {
             return;

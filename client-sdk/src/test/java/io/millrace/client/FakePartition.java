@@ -89,6 +89,10 @@ final class FakePartition {
         return new Appended(stamped.baseOffset(), false);
     }
 
+    int batchCount() {
+        return batches.size();
+    }
+
     /** What a producer's long silence does. */
     void forgetProducers() {
         producers.clear();

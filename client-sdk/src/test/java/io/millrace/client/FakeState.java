@@ -3,6 +3,9 @@ package io.millrace.client;
 import com.google.protobuf.ByteString;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.record.BatchReader;
+import io.millrace.record.DecodeLimits;
+import io.millrace.record.LogRecord;
 import io.millrace.v1.Endpoint;
 import io.millrace.v1.Placement;
 import java.nio.ByteBuffer;
@@ -11,6 +14,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /** What the {@link FakeBroker}s of a cluster share: the committed logs, positions, and who leads what. Used under {@link #lock}. */
 final class FakeState {
@@ -22,6 +27,18 @@ final class FakeState {
     final Map<String, FakePosition> positions = new HashMap<>();
     final List<FakeBroker> brokers = new ArrayList<>();
     final FakeCoordinator coordinator = new FakeCoordinator(this);
+
+    /** A batch with a value that ends with this byte is refused as invalid, while {@link #validates} is set. */
+    static final byte INVALID = -7;
+
+    volatile boolean validates;
+    volatile int maxBatchBytes = Integer.MAX_VALUE;
+
+    /** The token that new calls need; null: none. */
+    volatile @Nullable String token;
+
+    /** Receives each commit that is accepted, with the lock held. */
+    volatile ObjLongConsumer<TopicPartition> onCommit = (partition, position) -> {};
 
     static final class FakeTopic {
         final ByteString id;
@@ -52,6 +69,33 @@ final class FakeState {
 
     void topic(String name, int partitions, Placement placement, long number) {
         topics.put(name, new FakeTopic(partitions, placement, number, brokers.size()));
+    }
+
+    void addPartition(String name) {
+        synchronized (lock) {
+            FakeTopic topic = find(name);
+            topic.leaders.add(new Leader(topic.partitions.size() % brokers.size() + 1, 7));
+            topic.partitions.add(new FakePartition());
+            coordinator.share();
+        }
+    }
+
+    /** Throws the fault of a batch that the topic does not accept. */
+    void check(byte[] batch) {
+        if (batch.length > maxBatchBytes) {
+            throw Fault.of(
+                            ErrorCode.BATCH_TOO_LARGE,
+                            "",
+                            "too large",
+                            new Fault.LimitHit("max.batch.bytes", maxBatchBytes, batch.length))
+                    .asException();
+        }
+        if (validates
+                && BatchReader.readAll(ByteBuffer.wrap(batch), 0, DecodeLimits.DEFAULT).stream()
+                        .map(LogRecord::value)
+                        .anyMatch(value -> value != null && value[value.length - 1] == INVALID)) {
+            throw Fault.of(ErrorCode.INVALID_RECORD, "", "invalid").asException();
+        }
     }
 
     FakeTopic find(String topic) {

@@ -108,6 +108,28 @@ class OnceTest {
     }
 
     @Test
+    void aBacklogIsTransformedInWritesThatTheTopicAccepts(Sandbox millrace, MillraceClient client) {
+        String orders = millrace.topic("orders", 1);
+        String totals = millrace.name("totals");
+        client.admin().createTopic(NewTopic.beside(orders, totals));
+        client.admin().alterTopicConfig(totals, Map.of("max.batch.bytes", "100000"), List.of());
+        send(client, orders);
+        try (Consumer consumer = client.newConsumer()) {
+            consumer.join(millrace.name("adders"), StartAt.start(), orders);
+            Transformation transformation = client.transform(
+                    consumer,
+                    record -> List.of(ProducerRecord.of(
+                            totals, record.key(), (record.offset() + " ".repeat(10_000)).getBytes(UTF_8))));
+            for (int done = 0; done < ORDERS; ) {
+                done += transformation.run(Duration.ofSeconds(1));
+            }
+        }
+        assertThat(values(client, totals))
+                .extracting(value -> Integer.valueOf(value.strip()))
+                .isEqualTo(IntStream.range(0, ORDERS).boxed().toList());
+    }
+
+    @Test
     void ofTwoWhoDecideByTheSameReadingOneIsRight(Sandbox millrace, MillraceClient client) {
         TopicPartition account = new TopicPartition(millrace.topic("accounts"), 0);
         ProducerRecord withdrawal =

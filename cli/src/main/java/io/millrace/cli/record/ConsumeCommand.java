@@ -10,6 +10,7 @@ import io.millrace.cli.output.RecordFormat;
 import io.millrace.cli.source.ConsumerSource;
 import io.millrace.cli.source.DecodedSource;
 import io.millrace.cli.source.Decoding;
+import io.millrace.cli.source.GrowingSource;
 import io.millrace.cli.source.RecordSource;
 import io.millrace.cli.source.WatchedSource;
 import io.millrace.client.ClaimedPosition;
@@ -17,7 +18,6 @@ import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerConfig;
 import io.millrace.client.FoundOffset;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.PartitionDescription;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import java.nio.charset.StandardCharsets;
@@ -187,7 +187,10 @@ public final class ConsumeCommand extends ClientCommand {
             Map<TopicPartition, Long> ends = follow ? Map.of() : ends(client, chosen);
             refuseOffsetBeyond(ends);
             ConsumerSource polled = new ConsumerSource(consumer, group != null);
-            RecordSource source = follow ? WatchedSource.of(polled, chosen, terminal) : polled;
+            RecordSource source = follow ? WatchedSource.of(polled, terminal) : polled;
+            if (follow && partitions.isEmpty()) {
+                source = new GrowingSource(source, consumer, client.admin(), List.of(topic), group, terminal);
+            }
             ConsumeRun run = new ConsumeRun(
                     terminal,
                     decodes
@@ -231,10 +234,7 @@ public final class ConsumeCommand extends ClientCommand {
     }
 
     private List<TopicPartition> chosen(MillraceClient client) {
-        List<TopicPartition> all = new ArrayList<>();
-        for (PartitionDescription each : client.admin().describeTopic(topic).partitions()) {
-            all.add(new TopicPartition(topic, each.partition()));
-        }
+        List<TopicPartition> all = List.copyOf(GrowingSource.partitionsOf(client.admin(), List.of(topic)));
         if (partitions.isEmpty()) {
             return all;
         }

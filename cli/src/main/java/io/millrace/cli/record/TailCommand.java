@@ -8,16 +8,15 @@ import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Legible;
 import io.millrace.cli.source.ConsumerSource;
 import io.millrace.cli.source.DecodedSource;
+import io.millrace.cli.source.GrowingSource;
 import io.millrace.cli.source.WatchedSource;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Header;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.PartitionDescription;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -100,12 +99,7 @@ public final class TailCommand extends ClientCommand {
 
     @Override
     protected ExitCode run(MillraceClient client) throws Exception {
-        Set<TopicPartition> partitions = new LinkedHashSet<>();
-        for (String topic : topics) {
-            for (PartitionDescription each : client.admin().describeTopic(topic).partitions()) {
-                partitions.add(new TopicPartition(topic, each.partition()));
-            }
-        }
+        Set<TopicPartition> partitions = GrowingSource.partitionsOf(client.admin(), topics);
         try (Consumer consumer = client.newConsumer()) {
             consumer.assign(partitions);
             client.admin()
@@ -114,7 +108,13 @@ public final class TailCommand extends ClientCommand {
             ConsumeRun run = new ConsumeRun(
                     terminal,
                     new DecodedSource(
-                            WatchedSource.of(new ConsumerSource(consumer, false), partitions, terminal),
+                            new GrowingSource(
+                                    WatchedSource.of(new ConsumerSource(consumer, false), terminal),
+                                    consumer,
+                                    client.admin(),
+                                    topics,
+                                    null,
+                                    terminal),
                             display.decoding(client, terminal),
                             this::isWanted),
                     display.format(terminal, pattern),

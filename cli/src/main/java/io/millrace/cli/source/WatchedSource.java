@@ -6,7 +6,6 @@ import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.TopicPartition;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,12 +35,12 @@ public final class WatchedSource implements RecordSource {
         this.checkedNanos = terminal.nanos().getAsLong();
     }
 
-    /** @param partitions those that are assigned to the consumer */
-    public static WatchedSource of(ConsumerSource source, Collection<TopicPartition> partitions, Terminal terminal) {
+    public static WatchedSource of(ConsumerSource source, Terminal terminal) {
         Consumer consumer = source.consumer();
         return new WatchedSource(
                 source,
-                () -> partitions.stream()
+                () -> consumer.assignment().stream()
+                        .sorted()
                         .flatMap(partition -> consumer.trouble(partition).stream())
                         .findFirst()
                         .map(Throwable::getMessage),

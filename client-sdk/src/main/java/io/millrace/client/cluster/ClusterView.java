@@ -3,9 +3,11 @@ package io.millrace.client.cluster;
 import static io.millrace.v1.AdminServiceGrpc.getDescribeClusterMethod;
 import static io.millrace.v1.AdminServiceGrpc.getDescribeTopicMethod;
 
+import com.google.protobuf.ByteString;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.Connection;
 import io.millrace.client.transport.Connections;
+import io.millrace.client.transport.StatusTranslator;
 import io.millrace.client.transport.Unary;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -63,6 +65,7 @@ public final class ClusterView {
 
     private final Map<String, TopicImage> topics = new ConcurrentHashMap<>();
     private volatile Map<Integer, BrokerAddress> brokers = Map.of();
+    private volatile ByteString clusterId = ByteString.EMPTY;
 
     /** Receives changes. */
     public interface Listener {
@@ -173,6 +176,28 @@ public final class ClusterView {
     }
 
     /**
+     * As {@link #topic}, but always asks a broker. Use it to list the partitions, because the cache may lack new ones.
+     */
+    public TopicImage current(String topic, long timeoutNanos) {
+        return fetch(topic, 0, timeoutNanos);
+    }
+
+    /** Refreshes the metadata of a topic in the background. */
+    public void refresh(String topic) {
+        refresher.soon(topic);
+    }
+
+    /** Called when the broker at an address has named that address as another broker's. */
+    public void onWrongBroker(BrokerAddress address) {
+        connections.replace(address);
+    }
+
+    /** Returns a retriable fault in place of a broker's refusal of credentials that may be renewed soon. */
+    public Fault unlessRenewing(BrokerAddress broker, Fault fault) {
+        return connections.unlessRenewing(broker, fault);
+    }
+
+    /**
      * Returns the known leader of a partition. If it is unknown, the caller can use {@link #anyBroker}, which forwards
      * the request or returns the leader.
      */
@@ -212,8 +237,12 @@ public final class ClusterView {
     public void onNotLeader(String topic, int partition, BrokerAddress from, Fault fault) {
         BrokerAddress named = isForwarded() ? null : Rpc.leaderIn(fault);
         BrokerAddress leader = from.equals(named) ? null : named;
+        if (from.equals(named)) {
+            onWrongBroker(from);
+        }
         replaceLeader(topic, partition, from, leader);
-        if (leader == null) {
+        // The cache has no place for the leader of a partition that was added since it was loaded.
+        if (leader == null || leader(topic, partition) == null) {
             refresher.soon(topic);
         }
     }
@@ -334,6 +363,13 @@ public final class ClusterView {
                                 each.getEndpoint().getHost(), each.getEndpoint().getPort()));
             }
         }
+        if (!clusterId.isEmpty() && !clusterId.equals(cluster.getClusterId())) {
+            LOG.warn(
+                    "The brokers now belong to cluster {}, instead of {}. If that is not intended, check their addresses",
+                    StatusTranslator.hex(cluster.getClusterId()),
+                    StatusTranslator.hex(clusterId));
+        }
+        clusterId = cluster.getClusterId();
         brokers = Map.copyOf(learnt);
         known.learn(learnt.values());
     }
@@ -370,7 +406,7 @@ public final class ClusterView {
             TopicImage image = remember(topic, description);
             return isForwarded() || (namesLeaders(description) && hasLeaders(image));
         } catch (FaultException e) {
-            if (e.fault().code().isRetryable()) {
+            if (unlessRenewing(known.current(), e.fault()).code().isRetryable()) {
                 LOG.debug("Failed to refresh metadata for topic {}: {}", topic, e.getMessage());
                 return false;
             }

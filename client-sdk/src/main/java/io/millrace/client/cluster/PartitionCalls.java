@@ -11,6 +11,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
@@ -56,7 +57,9 @@ public record PartitionCalls(ClusterView cluster) {
             for (Map.Entry<BrokerAddress, List<P>> each :
                     byLeader(open, topic, partition, deadline).entrySet()) {
                 List<P> asked = each.getValue();
-                R response = cluster.rpc().call(unary, request.apply(asked), each.getKey(), cluster.left(deadline));
+                AtomicReference<BrokerAddress> answering = new AtomicReference<>(each.getKey());
+                R response = cluster.rpc()
+                        .call(unary, request.apply(asked), each.getKey(), cluster.left(deadline), answering::set);
                 List<S> answers = results.apply(response);
                 if (answers.size() != asked.size()) {
                     throw Faults.unknown(
@@ -70,7 +73,12 @@ public record PartitionCalls(ClusterView cluster) {
                     if (failed == null) {
                         good.accept(part, answers.get(i));
                     } else if (failed.code().isRetryable()) {
-                        allMoved &= moved(topic.apply(part), partition.applyAsInt(part), each.getKey(), failed);
+                        allMoved &= moved(
+                                topic.apply(part),
+                                partition.applyAsInt(part),
+                                each.getKey(),
+                                each.getKey().equals(answering.get()),
+                                failed);
                         again.add(part);
                         last = failed;
                     } else if (first == null) {
@@ -94,12 +102,12 @@ public record PartitionCalls(ClusterView cluster) {
     }
 
     /** Updates the known leader from a fault. Returns true if another broker is known to be the leader now. */
-    private boolean moved(String topic, int partition, BrokerAddress from, Fault fault) {
+    private boolean moved(String topic, int partition, BrokerAddress from, boolean hasAnswered, Fault fault) {
         if (fault.code().retry() != ErrorCode.Retry.ELSEWHERE) {
             cluster.onRefused(topic, partition, from, fault);
             return false;
         }
-        if (from.equals(Rpc.leaderIn(fault))) {
+        if (!hasAnswered && from.equals(Rpc.leaderIn(fault))) {
             // Another broker has responded instead of this one, and has no newer information.
             return false;
         }

@@ -151,6 +151,9 @@ public final class Rpc {
                     throw e;
                 }
                 BrokerAddress leader = followLeaders ? leaderIn(fault) : null;
+                if (to.equals(leader)) {
+                    connections.replace(to);
+                }
                 BrokerAddress next = leader != null ? leader : brokers.after(to);
                 // A broker reports a missing leader or its own overload for some time, so the client pauses.
                 boolean atOnce = silent || fault.code().retry() == ErrorCode.Retry.ELSEWHERE;

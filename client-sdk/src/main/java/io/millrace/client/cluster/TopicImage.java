@@ -36,6 +36,9 @@ public record TopicImage(
             TopicDescription topic, Map<Integer, BrokerAddress> brokers, @Nullable TopicImage before, long nowNanos) {
         int count = topic.getPartitionsCount();
         TopicImage known = before != null && before.id.equals(topic.getId()) ? before : null;
+        if (known != null && known.partitionCount() > count) {
+            return known; // The broker does not know the added partitions yet.
+        }
         @Nullable BrokerAddress[] leaders = new BrokerAddress[count];
         int[] leaderIds = new int[count];
         int[] epochs = new int[count];

@@ -13,6 +13,7 @@ final class Answer {
     private final MessageArrays arrays;
     private byte[] array = NONE;
     private int chunks;
+    private long bytes;
 
     Answer(MessageArrays arrays) {
         this.arrays = arrays;
@@ -25,14 +26,17 @@ final class Answer {
         // collected.
         array = chunks == 0 || array == batches.array() ? batches.array() : NONE;
         chunks++;
+        bytes += batches.remaining();
     }
 
-    /** Called when one of the added buffers is not in use any more. */
-    void drop() {
+    /** Called when one of the added buffers is not in use any more. The last one frees the bytes of all, and returns them. */
+    long drop() {
         chunks--;
-        if (chunks == 0) {
-            arrays.giveBack(array);
-            array = NONE;
+        if (chunks > 0) {
+            return 0;
         }
+        arrays.giveBack(array);
+        array = NONE;
+        return bytes;
     }
 }

@@ -15,10 +15,11 @@ import org.jspecify.annotations.Nullable;
  * below the position. Owned by the polling thread.
  */
 final class ChunkDecoder {
-    private final BatchReader reader = new BatchReader(DecodeLimits.DEFAULT);
+    private BatchReader reader = new BatchReader(DecodeLimits.DEFAULT);
     private @Nullable FetchedChunk chunk;
     private int nextBatch;
     private @Nullable BatchHeader batch;
+    private long memoryBytes;
 
     /** Begins with a chunk that has batches. */
     void open(FetchedChunk fresh) {
@@ -28,44 +29,58 @@ final class ChunkDecoder {
         batch = null;
     }
 
-    @Nullable
-    FetchedChunk chunk() {
-        return chunk;
+    /** Returns the memory that the decompression of the open batch needs. */
+    long memoryBytes() {
+        return batch == null ? 0 : memoryBytes;
+    }
+
+    /** Frees that memory. The next {@link #decode} reads the batch again up to its position. */
+    void closeBatch() {
+        if (batch != null) {
+            nextBatch -= batch.sizeInBytes();
+            batch = null;
+        }
+        reader.close();
+        reader = new BatchReader(DecodeLimits.DEFAULT);
     }
 
     void drop() {
         chunk = null;
         batch = null;
+        reader.close();
     }
 
     /** The state after a call of {@link #decode}. */
     record Progress(
             int records,
+            long bytes,
             long position,
             int leaderEpoch,
             boolean atEnd,
             @Nullable Fault fault) {}
 
     /**
-     * Delivers at most {@code max} records, starting at {@code position}. After a fault, the chunk delivers no more
+     * Delivers at most {@code max} records, starting at {@code position}, and stops when they have {@code maxBytes}.
+     * After a fault, the chunk delivers no more
      * records.
      */
-    Progress decode(long position, int max, RecordSink sink) {
+    Progress decode(long position, int max, long maxBytes, RecordSink sink) {
         FetchedChunk from = chunk;
         ByteBuffer bytes = from == null ? null : from.batches();
         if (from == null || bytes == null) {
-            return new Progress(0, position, -1, true, null);
+            return new Progress(0, 0, position, -1, true, null);
         }
         PartitionId id = from.partition().id();
         long next = position;
         int epoch = -1;
         int count = 0;
+        long decodedBytes = 0;
         try {
-            while (count < max) {
+            while (count < max && decodedBytes < maxBytes) {
                 BatchHeader current = batch;
                 if (current == null) {
                     if (nextBatch >= bytes.limit()) {
-                        return new Progress(count, Math.max(next, from.endOffset()), epoch, true, null);
+                        return new Progress(count, decodedBytes, Math.max(next, from.endOffset()), epoch, true, null);
                     }
                     current = openBatch(bytes, next);
                     if (current == null) {
@@ -73,7 +88,7 @@ final class ChunkDecoder {
                     }
                 }
                 epoch = current.partitionLeaderEpoch();
-                while (count < max && reader.next()) {
+                while (count < max && decodedBytes < maxBytes && reader.next()) {
                     long offset = reader.offset();
                     if (offset >= next) {
                         sink.record(
@@ -87,16 +102,17 @@ final class ChunkDecoder {
                                 epoch);
                         next = offset + 1;
                         count++;
+                        decodedBytes += reader.recordBytes();
                     }
                 }
-                if (count < max) {
+                if (count < max && decodedBytes < maxBytes) {
                     next = Math.max(next, current.lastOffset() + 1);
                     batch = null;
                 }
             }
-            return new Progress(count, next, epoch, false, null);
+            return new Progress(count, decodedBytes, next, epoch, false, null);
         } catch (InvalidBatchException e) {
-            return new Progress(count, next, epoch, true, damaged(id, next, e));
+            return new Progress(count, decodedBytes, next, epoch, true, damaged(id, next, e));
         }
     }
 
@@ -110,6 +126,7 @@ final class ChunkDecoder {
         }
         batch = header;
         reader.open(bytes, at);
+        memoryBytes = BatchReader.memoryBytes(bytes, at, DecodeLimits.DEFAULT);
         return header;
     }
 

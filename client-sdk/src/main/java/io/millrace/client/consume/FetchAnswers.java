@@ -60,7 +60,7 @@ record FetchAnswers(
         if (result == null) {
             partition.nothingNew();
         } else if (result.hasError()) {
-            onFault(lane, partition, FaultCodec.decode(result.getError()), now);
+            onFault(lane, partition, cluster.unlessRenewing(lane.broker(), FaultCodec.decode(result.getError())), now);
         } else if (result.getBatches().isEmpty()) {
             if (result.hasReadReplica()) {
                 partition.readFrom(new BrokerAddress(
@@ -98,7 +98,11 @@ record FetchAnswers(
 
     private void onFault(FetchLane lane, PartitionFetch partition, Fault fault, long now) {
         PartitionId id = partition.id();
-        if (isOldNews(partition, fault, now)) {
+        if (partition.isAtStart()
+                && fault.detail() instanceof Fault.OffsetRange range
+                && range.logStart() > partition.fetchOffset()) {
+            partition.seekToStart(range.logStart());
+        } else if (isOldNews(partition, fault, now)) {
             cluster.onNotLeader(id.topic(), id.partition(), lane.broker(), fault);
             tryLater(partition, fault, now);
         } else if (fault.code() == ErrorCode.OFFSET_OUT_OF_RANGE
@@ -121,7 +125,10 @@ record FetchAnswers(
             if (fault.code() == ErrorCode.UNKNOWN_TOPIC) {
                 cluster.forget(id.topic());
             }
-            prefetched.add(new FetchedChunk(partition, partition.life(), null, partition.fetchOffset(), fault, null));
+            Fault named = fault.code() == ErrorCode.OFFSET_OUT_OF_RANGE
+                    ? new Fault(fault.code(), fault.message(), id.toString(), fault.effect(), fault.detail())
+                    : fault;
+            prefetched.add(new FetchedChunk(partition, partition.life(), null, partition.fetchOffset(), named, null));
             // Marks the partition as requested, so that it is not fetched again until the fault is reported.
             partition.asked(lane.broker(), lane.leads(cluster, id), now);
         }

@@ -113,6 +113,11 @@ final class FetchLane {
         return requests.count(Asked::waits);
     }
 
+    /** Returns the space that is reserved for the pending responses. */
+    long reservedBytes() {
+        return requests.sum(Asked::reservedBytes);
+    }
+
     /** Returns when the oldest pending request was sent; {@code otherwise} if there is none. */
     long oldestNanos(long otherwise) {
         Asked oldest = requests.oldest();

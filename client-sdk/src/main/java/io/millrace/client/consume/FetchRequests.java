@@ -1,5 +1,6 @@
 package io.millrace.client.consume;
 
+import com.google.protobuf.ByteString;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.TopicImage;
 import io.millrace.client.transport.BrokerAddress;
@@ -88,21 +89,22 @@ final class FetchRequests {
     void ask(Collection<PartitionFetch> partitions, long now) {
         List<PartitionFetch> behind = new ArrayList<>();
         List<PartitionFetch> caughtUp = new ArrayList<>();
+        int backlogs = 0;
         for (PartitionFetch each : partitions) {
-            if (!each.isRequested()) {
+            backlogs += each.hasKnownBacklog() ? 1 : 0;
+            if (each.needsRequest() && hasRoom(each)) {
                 (each.isCaughtUp() ? caughtUp : behind).add(each);
             }
         }
-        // Both kinds of requests need the same room, so neither can keep it from the other. A waiting request reserves
-        // none, because it would hold it for as long as its partitions are idle.
-        boolean hasRoom = prefetched.hasRoom(settings.fetchBytes());
-        if (hasRoom || prefetched.isDrained()) {
-            byLane(caughtUp, now).forEach((lane, parts) -> askCaughtUp(lane, parts, now));
-        }
-        if (hasRoom) {
-            behind.sort(PartitionFetch.longestWaitingFirst());
-            byLane(behind, now).forEach((lane, parts) -> askBehind(lane, parts, now));
-        }
+        byLane(caughtUp, now).forEach((lane, parts) -> askCaughtUp(lane, parts, now));
+        behind.sort(PartitionFetch.longestWaitingFirst());
+        long shareBytes = settings.prefetchBytes() / 2 / Math.max(1, backlogs);
+        byLane(behind, now).forEach((lane, parts) -> askBehind(lane, parts, shareBytes, now));
+    }
+
+    /** Returns whether the prefetch limit allows a request for the partition. */
+    boolean hasRoom(PartitionFetch partition) {
+        return prefetched.admits(partition, partition.isCaughtUp() ? CAUGHT_UP_BYTES : settings.fetchBytes());
     }
 
     /** Returns the partitions that may be requested now, in their order. */
@@ -127,18 +129,26 @@ final class FetchRequests {
         }
     }
 
-    private void askBehind(FetchLane lane, List<PartitionFetch> parts, long now) {
-        int perPart = Math.max(settings.partitionFetchBytes(), settings.fetchBytes() / parts.size());
+    private void askBehind(FetchLane lane, List<PartitionFetch> parts, long shareBytes, long now) {
+        int perPart = (int)
+                Math.max(settings.partitionFetchBytes(), Math.min(shareBytes, settings.fetchBytes() / parts.size()));
         int perRequest = Math.max(1, settings.fetchBytes() / perPart);
         for (int from = 0; from < parts.size(); from += perRequest) {
             List<PartitionFetch> some = parts.subList(from, Math.min(parts.size(), from + perRequest));
             int bytes = (int) Math.min(settings.fetchBytes(), (long) perPart * some.size());
-            if (!prefetched.reserve(bytes)) {
+            boolean isBacklog = some.stream().anyMatch(PartitionFetch::hasKnownBacklog);
+            if (!hasShare(lane, bytes) || !prefetched.reserve(bytes, isBacklog)) {
                 return;
             }
-            boolean probes = parts.size() > perRequest && some.stream().noneMatch(PartitionFetch::hasKnownBacklog);
+            boolean probes = parts.size() > perRequest && !isBacklog;
             send(lane, some, perPart, bytes, probes ? Purpose.PROBE : Purpose.CATCH_UP, now);
         }
+    }
+
+    /** A broker that does not respond keeps its reservations, so it must leave memory for the other brokers. */
+    private boolean hasShare(FetchLane lane, int bytes) {
+        long reserved = lane.reservedBytes();
+        return lanes.size() == 1 || reserved == 0 || reserved + bytes <= settings.prefetchBytes() / 8 * 3;
     }
 
     /** Sends a request. Unless it waits for new records, the space for its response is reserved. */
@@ -194,9 +204,7 @@ final class FetchRequests {
                 .setOffset(partition.fetchOffset())
                 .setMaxBytes(bytes);
         TopicImage image = cluster.cached(id.topic());
-        if (image != null) {
-            part.setTopicId(image.id());
-        }
+        part.setTopicId(partition.topicId(image == null ? ByteString.EMPTY : image.id()));
         if (partition.fetchedEpoch() >= 0) {
             part.setLastEpoch(partition.fetchedEpoch());
         }

@@ -18,24 +18,30 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
+import java.util.function.ToIntFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches records of partitions ahead of the one thread that polls. A partition has at most one request in flight. A
  * network thread sends the next one when the response has arrived, if the limit on fetched and requested bytes allows
- * it.
+ * it. Partitions take turns in delivering their records.
  *
  * <p>One lock guards all state and is held briefly; the polling thread decodes batches outside of it. Only one thread
- * at a time may call the methods, except {@link #wakeup} and {@link #close}, which any thread may call.
+ * at a time may call the methods, except {@link #wakeup}, {@link #signal} and {@link #close}, which any thread may call.
  */
 public final class FetchSession implements AutoCloseable {
     private static final long LONGEST_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** While records are available, all partitions are checked at this interval. */
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    /** After a partition has waited this long for room, records that the reader does not want now are discarded. */
+    private static final long STARVING_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final ClusterView cluster;
     private final FetchSettings settings;
     private final LongSupplier nanos;
-    private final ChunkDecoder decoder = new ChunkDecoder();
     private final MessageArrays arrays = new MessageArrays();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition arrived = lock.newCondition();
@@ -58,6 +64,19 @@ public final class FetchSession implements AutoCloseable {
     @GuardedBy("lock")
     private boolean closed;
 
+    @GuardedBy("lock")
+    private long nextCheckNanos;
+
+    @GuardedBy("lock")
+    private @Nullable Long starvingSinceNanos;
+
+    @GuardedBy("lock")
+    private boolean mayHaveFailure;
+
+    /** Whether a poll has thrown since records were delivered. Failures and the records of other partitions alternate. */
+    @GuardedBy("lock")
+    private boolean hasThrown;
+
     private final ClusterView.Listener listener = new ClusterView.Listener() {
         @Override
         public void onChanged(String topic) {
@@ -66,7 +85,7 @@ public final class FetchSession implements AutoCloseable {
 
         @Override
         public void onRenewed() {
-            FetchSession.this.onRenewed();
+            signal(); // A new leader may be known.
         }
     };
 
@@ -74,6 +93,7 @@ public final class FetchSession implements AutoCloseable {
         this.cluster = cluster;
         this.settings = settings;
         this.nanos = nanos;
+        this.nextCheckNanos = nanos.getAsLong();
         this.prefetched = new Prefetched(settings.prefetchBytes());
         this.answers = new FetchAnswers(cluster, settings, prefetched, arrays, random);
         this.requests = new FetchRequests(
@@ -85,8 +105,8 @@ public final class FetchSession implements AutoCloseable {
         cluster.listen(listener);
     }
 
-    /** Wakes a waiting poll so that it sends its requests again: a new leader may be known. */
-    private void onRenewed() {
+    /** Makes a waiting poll check its demand and send its requests again. It continues to wait. */
+    public void signal() {
         lock.lock();
         try {
             arrived.signalAll();
@@ -95,12 +115,64 @@ public final class FetchSession implements AutoCloseable {
         }
     }
 
-    /** Starts reading a partition at an offset. If the partition is being read already, this replaces its state. */
-    public void add(PartitionId id, long position, @Nullable GroupFence fence) {
+    /**
+     * Starts reading a partition at an offset. If the partition is being read already, this replaces its state.
+     *
+     * @param logEnd -1: unknown
+     */
+    public void add(PartitionId id, long position, long logEnd, @Nullable GroupFence fence) {
         lock.lock();
         try {
             remove(id);
-            partitions.put(id, new PartitionFetch(id, fence, position));
+            partitions.put(id, new PartitionFetch(id, fence, position, logEnd));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Starts reading a partition at its log start, which the first response shows. */
+    public void addAtStart(PartitionId id) {
+        lock.lock();
+        try {
+            add(id, 0, -1, null);
+            of(id).seekToStart(0);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns whether the position is the log start, and not known yet. */
+    public boolean isAtStart(PartitionId id) {
+        lock.lock();
+        try {
+            return of(id).isAtStart();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Makes {@link #poll} throw this fault until the next seek in the partition. */
+    public void fail(PartitionId id, Fault why) {
+        lock.lock();
+        try {
+            fail(of(id), why);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @GuardedBy("lock")
+    private void fail(PartitionFetch partition, Fault why) {
+        partition.fail(why);
+        prefetched.drop(partition);
+        mayHaveFailure = true;
+    }
+
+    /** While a partition is held, {@link #poll} returns none of its records. */
+    public void hold(PartitionId id, boolean on) {
+        lock.lock();
+        try {
+            of(id).hold(on);
         } finally {
             lock.unlock();
         }
@@ -145,7 +217,7 @@ public final class FetchSession implements AutoCloseable {
         PartitionFetch gone = partitions.remove(id);
         if (gone != null) {
             gone.seek(gone.position());
-            prefetched.dropStale();
+            prefetched.drop(gone);
         }
     }
 
@@ -153,7 +225,7 @@ public final class FetchSession implements AutoCloseable {
         lock.lock();
         try {
             of(id).seek(offset);
-            prefetched.dropStale();
+            prefetched.drop(of(id));
         } finally {
             lock.unlock();
         }
@@ -229,77 +301,90 @@ public final class FetchSession implements AutoCloseable {
     }
 
     /**
-     * Delivers available records, at most {@code maxRecords}; waits for the first one.
+     * Delivers available records, at most {@code maxRecords} and about the prefetch limit; waits for the first one.
      *
      * @return the number of records; 0: the timeout has passed, or {@link #wakeup} was called
      * @throws FaultException if a partition cannot be read any more; no record was delivered in this case
      */
     public int poll(int maxRecords, long timeoutNanos, RecordSink sink) {
+        return poll(any -> Integer.MAX_VALUE, maxRecords, maxRecords, timeoutNanos, sink);
+    }
+
+    /** As {@link #poll}, but delivers the records of one partition, and at most as many as its demand. */
+    public int pollPartition(Demand demand, long timeoutNanos, RecordSink sink) {
+        return poll(demand, 1, Integer.MAX_VALUE, timeoutNanos, sink);
+    }
+
+    /** @param enough no further turn begins after this number of records */
+    private int poll(Demand demand, int enough, int maxRecords, long timeoutNanos, RecordSink sink) {
+        ToIntFunction<PartitionFetch> wanted = partition -> partition.isHeld() ? 0 : demand.of(partition.id());
         long deadline = nanos.getAsLong() + timeoutNanos;
+        long leftBytes = settings.prefetchBytes();
         int count = 0;
-        while (count < maxRecords) {
-            FetchedChunk chunk = next(count == 0 ? deadline : nanos.getAsLong(), count > 0);
-            if (chunk == null) {
+        while (count < enough && leftBytes > 0) {
+            Prefetched.Turn turn = next(wanted, deadline, count > 0);
+            if (turn == null) {
                 break;
             }
-            count += handOut(chunk, maxRecords - count, sink);
+            ChunkDecoder.Progress progress = turn.decoder()
+                    .decode(turn.position(), Math.min(turn.maxRecords(), maxRecords - count), leftBytes, sink);
+            end(turn, progress);
+            count += progress.records();
+            leftBytes -= progress.bytes();
         }
         return count;
     }
 
-    private int handOut(FetchedChunk chunk, int max, RecordSink sink) {
-        ChunkDecoder.Progress progress = decoder.decode(position(chunk), max, sink);
+    private void end(Prefetched.Turn turn, ChunkDecoder.Progress progress) {
         lock.lock();
         try {
-            PartitionFetch partition = chunk.partition();
+            PartitionFetch partition = turn.chunk().partition();
+            hasThrown &= progress.records() == 0;
+            prefetched.end(turn, progress.atEnd());
+            if (turn.chunk().isStale()) {
+                return; // A response has reset the position meanwhile.
+            }
             if (progress.leaderEpoch() >= 0) {
                 partition.handedOut(progress.position(), progress.leaderEpoch());
             } else {
                 partition.skippedTo(progress.position());
             }
             if (progress.fault() != null) {
-                partition.fail(progress.fault());
+                fail(partition, progress.fault());
             }
             if (progress.atEnd()) {
-                decoder.drop();
-                prefetched.drop(chunk);
                 ask();
             }
         } finally {
             lock.unlock();
         }
-        return progress.records();
     }
 
-    private long position(FetchedChunk chunk) {
+    /** Returns the next turn; {@code null}: no records arrived before the deadline. */
+    private Prefetched.@Nullable Turn next(ToIntFunction<PartitionFetch> demand, long deadline, boolean someHandedOut) {
         lock.lock();
         try {
-            return chunk.partition().position();
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    /** Returns the chunk to deliver next; {@code null}: none arrived before the deadline. */
-    private @Nullable FetchedChunk next(long deadline, boolean someHandedOut) {
-        lock.lock();
-        try {
-            while (true) {
-                FetchedChunk current = current();
-                if (current != null) {
-                    return current;
+            if (someHandedOut) {
+                return current(demand);
+            }
+            long now = nanos.getAsLong();
+            if (now - nextCheckNanos >= 0) {
+                check(demand, now);
+                throwOnce(lastingTrouble(now));
+            }
+            throwOnce(failure());
+            for (; ; now = nanos.getAsLong()) {
+                Prefetched.Turn turn = current(demand);
+                if (turn != null) {
+                    return turn;
                 }
-                if (someHandedOut) {
-                    return null;
-                }
-                throwFailure();
                 if (closed) {
                     throw Faults.failed(ErrorCode.CANCELLED, "consumer", "the consumer is closed");
                 }
-                long now = nanos.getAsLong();
-                throwLastingTrouble(now);
-                requests.giveUpSilent(now);
-                ask();
+                check(demand, now);
+                hasThrown = false;
+                throwOnce(failure());
+                throwOnce(lastingTrouble(now));
                 if (wokenUp || deadline - now <= 0) {
                     wokenUp = false;
                     return null;
@@ -317,52 +402,88 @@ public final class FetchSession implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the open chunk, or else the next one that has batches. If a chunk has a fault instead, this becomes the
-     * failure of its partition.
-     */
+    /** Returns the next turn that has batches. If a chunk has a fault instead, this becomes the failure of its partition. */
     @GuardedBy("lock")
-    private @Nullable FetchedChunk current() {
-        FetchedChunk open = decoder.chunk();
-        if (open != null) {
-            if (!open.isStale()) {
-                return open;
+    private Prefetched.@Nullable Turn current(ToIntFunction<PartitionFetch> demand) {
+        for (Prefetched.Turn turn = prefetched.next(demand); turn != null; turn = prefetched.next(demand)) {
+            Fault fault = turn.chunk().fault();
+            if (fault == null) {
+                return turn;
             }
-            decoder.drop();
-            prefetched.drop(open);
-        }
-        for (FetchedChunk each = prefetched.next(); each != null; each = prefetched.next()) {
-            if (each.fault() != null) {
-                each.partition().fail(each.fault());
-            } else {
-                decoder.open(each);
-                return each;
-            }
+            fail(turn.chunk().partition(), fault);
         }
         return null;
     }
 
+    /** Does what is due for all partitions, so that none depends on the records of another one. */
     @GuardedBy("lock")
-    private void throwFailure() {
+    private void check(ToIntFunction<PartitionFetch> demand, long now) {
+        nextCheckNanos = now + CHECK_NANOS;
+        requests.giveUpSilent(now);
+        PartitionFetch starving = null;
         for (PartitionFetch each : partitions.values()) {
-            Fault failure = each.failure();
-            if (failure != null) {
-                throw failure.asException();
+            if (each.isEvicted() && demand.applyAsInt(each) > 0) {
+                each.readmit();
+            }
+            if (starving == null
+                    && each.needsRequest()
+                    && !prefetched.hasChunks(each)
+                    && !requests.hasRoom(each)
+                    && demand.applyAsInt(each) > 0) {
+                starving = each;
+            }
+        }
+        if (starving == null || starvingSinceNanos == null) {
+            starvingSinceNanos = starving == null ? null : now;
+        } else if (now - starvingSinceNanos >= STARVING_NANOS) {
+            starvingSinceNanos = now;
+            makeRoom(starving, demand);
+        }
+        ask();
+    }
+
+    @GuardedBy("lock")
+    private void makeRoom(PartitionFetch starving, ToIntFunction<PartitionFetch> demand) {
+        for (PartitionFetch each : prefetched.largestFirst()) {
+            if (!requests.hasRoom(starving) && demand.applyAsInt(each) == 0) {
+                each.evict();
+                prefetched.drop(each);
             }
         }
     }
 
     @GuardedBy("lock")
-    private void throwLastingTrouble(long now) {
-        if (settings.troubleNanos() == 0) {
-            return;
+    private void throwOnce(@Nullable Fault fault) {
+        if (fault != null && !hasThrown) {
+            hasThrown = true;
+            throw fault.asException();
         }
-        for (PartitionFetch each : partitions.values()) {
-            Fault lasting = each.lastingTrouble(now, settings.troubleNanos());
-            if (lasting != null) {
-                throw lasting.asException();
+    }
+
+    @GuardedBy("lock")
+    private @Nullable Fault failure() {
+        if (mayHaveFailure) {
+            for (PartitionFetch each : partitions.values()) {
+                if (each.failure() != null) {
+                    return each.failure();
+                }
             }
         }
+        mayHaveFailure = false;
+        return null;
+    }
+
+    @GuardedBy("lock")
+    private @Nullable Fault lastingTrouble(long now) {
+        if (settings.troubleNanos() > 0) {
+            for (PartitionFetch each : partitions.values()) {
+                Fault lasting = each.lastingTrouble(now, settings.troubleNanos());
+                if (lasting != null) {
+                    return lasting;
+                }
+            }
+        }
+        return null;
     }
 
     /** Returns the time until the next pause or retry ends. */

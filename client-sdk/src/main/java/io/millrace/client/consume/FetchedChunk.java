@@ -24,11 +24,9 @@ record FetchedChunk(
         return batches == null ? 0 : batches.remaining();
     }
 
-    /** Called once, when the batches are not in use any more. */
-    void drop() {
-        if (answer != null) {
-            answer.drop();
-        }
+    /** Called once, when the batches are not in use any more. Returns the number of bytes that this frees. */
+    long drop() {
+        return answer == null ? 0 : answer.drop();
     }
 
     boolean isStale() {

@@ -1,5 +1,6 @@
 package io.millrace.client.consume;
 
+import com.google.protobuf.ByteString;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.error.Fault;
 import io.millrace.v1.GroupFence;
@@ -36,6 +37,19 @@ final class PartitionFetch {
     private boolean requested;
     private boolean caughtUp;
     private boolean paused;
+
+    /** Whether records are kept from the reader, although they were fetched. */
+    private boolean held;
+
+    /** Whether its chunks were discarded to make room. It is fetched again when the reader wants its records. */
+    private boolean evicted;
+
+    /** Whether reading begins at the log start, and no response has shown where that is. */
+    private boolean atStart;
+
+    /** The topic that the position belongs to; null: no request has named one yet. */
+    private @Nullable ByteString topicId;
+
     private int failures;
     private boolean waiting;
     private long waitUntilNanos;
@@ -53,7 +67,8 @@ final class PartitionFetch {
     private long logEnd = -1;
     private int leaderEpoch = -1;
 
-    PartitionFetch(PartitionId id, @Nullable GroupFence fence, long position) {
+    PartitionFetch(PartitionId id, @Nullable GroupFence fence, long position, long logEnd) {
+        this.logEnd = logEnd;
         this.id = id;
         this.fence = fence;
         this.position = position;
@@ -86,17 +101,63 @@ final class PartitionFetch {
     }
 
     void seek(long offset) {
-        life++;
         position = offset;
-        fetchOffset = offset;
-        fetchedEpoch = -1;
-        requested = false;
-        caughtUp = false;
+        rewind();
         failures = 0;
         waiting = false;
         failure = null;
         trouble = null;
         leaderEpoch = -1;
+        atStart = false;
+        topicId = null;
+    }
+
+    /** Makes the next request begin at the position. All that was fetched or requested becomes stale. */
+    private void rewind() {
+        life++;
+        fetchOffset = position;
+        fetchedEpoch = -1;
+        requested = false;
+        caughtUp = false;
+    }
+
+    /** Seeks to the log start, as far as it is known. */
+    void seekToStart(long logStart) {
+        seek(logStart);
+        atStart = true;
+    }
+
+    boolean isAtStart() {
+        return atStart;
+    }
+
+    void evict() {
+        rewind();
+        evicted = true;
+    }
+
+    boolean isEvicted() {
+        return evicted;
+    }
+
+    void readmit() {
+        evicted = false;
+    }
+
+    void hold(boolean on) {
+        held = on;
+    }
+
+    boolean isHeld() {
+        return held;
+    }
+
+    /** Returns the topic's id of the first request, so that a position is never used in a topic that was created again. */
+    ByteString topicId(ByteString cached) {
+        if (topicId == null && !cached.isEmpty()) {
+            topicId = cached;
+        }
+        return topicId == null ? cached : topicId;
     }
 
     @Nullable
@@ -109,8 +170,9 @@ final class PartitionFetch {
         follower = replica;
     }
 
-    boolean isRequested() {
-        return requested;
+    /** Returns whether the partition should have a request in flight, and has none. */
+    boolean needsRequest() {
+        return !requested && !paused && !evicted && failure == null;
     }
 
     /**
@@ -118,7 +180,7 @@ final class PartitionFetch {
      * is known since.
      */
     boolean mayAsk(long nowNanos, BrokerAddress to, @Nullable BrokerAddress leader) {
-        if (requested || paused || failure != null) {
+        if (!needsRequest()) {
             return false;
         }
         boolean moved = to.equals(leader) && !to.equals(askedLeader);
@@ -155,7 +217,7 @@ final class PartitionFetch {
 
     void nothingNew() {
         caughtUp = true;
-        succeeded();
+        settle(Math.max(logEnd, fetchOffset));
     }
 
     /** A full response has no records of a partition that is behind. */
@@ -177,10 +239,7 @@ final class PartitionFetch {
 
     private void settle(long end) {
         logEnd = end;
-        succeeded();
-    }
-
-    private void succeeded() {
+        atStart = false;
         failures = 0;
         movesLeft = MOVES_AT_ONCE;
         trouble = null;
@@ -214,7 +273,9 @@ final class PartitionFetch {
         return waiting && !requested && waitUntilNanos - nowNanos > 0 ? waitUntilNanos : otherwise;
     }
 
+    /** Stops reading at the position until the next seek. */
     void fail(Fault why) {
+        rewind();
         failure = why;
     }
 

@@ -1,35 +1,82 @@
 package io.millrace.client.consume;
 
 import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetched chunks that are not delivered yet, in order of arrival. The limit in bytes includes the space reserved for
- * pending responses. Owned by its {@link FetchSession}, and guarded by that session's lock.
+ * Fetched chunks that are not delivered yet. Their partitions take turns. The limit in bytes includes the space reserved
+ * for pending responses. No partition can take all of it, and a quarter is kept for partitions without a backlog.
+ *
+ * <p>Owned by its {@link FetchSession}, and guarded by that session's lock. Only the polling thread removes chunks,
+ * because it decodes them without the lock.
  */
 final class Prefetched {
     private final long mostBytes;
-    private final ArrayDeque<FetchedChunk> chunks = new ArrayDeque<>();
+
+    /** The partitions that have chunks, in the order of their next turns. */
+    private final Map<PartitionFetch, Chunks> turns = new LinkedHashMap<>();
+
     private long chunkBytes;
     private long reservedBytes;
+    private long decoderBytes;
+    private @Nullable Chunks last;
+    private @Nullable ChunkDecoder spare;
+
+    /** A partition's turn to deliver records from the open chunk of its decoder. */
+    record Turn(FetchedChunk chunk, ChunkDecoder decoder, long position, int maxRecords) {}
+
+    private static final class Chunks {
+        private final ArrayDeque<FetchedChunk> all = new ArrayDeque<>();
+        private long bytes;
+
+        /** Has the first chunk open. */
+        private @Nullable ChunkDecoder decoder;
+
+        private long decoderBytes;
+    }
 
     Prefetched(long mostBytes) {
         this.mostBytes = mostBytes;
     }
 
-    /** Returns whether all fetched records have been delivered. */
-    boolean isDrained() {
-        return chunkBytes <= 0;
+    /** Returns whether the partition may send a request whose response has at most this size. */
+    boolean admits(PartitionFetch partition, int bytes) {
+        Chunks own = turns.get(partition);
+        if (own != null) {
+            return own.bytes + bytes <= backlogBytes() - heldBytes();
+        }
+        if (partition.isCaughtUp()) {
+            // Its request reserves nothing, because it would hold the space for as long as the partition is idle.
+            return chunkBytes <= 0 || heldBytes() < mostBytes;
+        }
+        return hasRoom(bytes, partition.hasKnownBacklog());
     }
 
-    boolean hasRoom(int bytes) {
-        long heldBytes = chunkBytes + reservedBytes;
-        return heldBytes <= 0 || heldBytes + bytes <= mostBytes;
+    boolean hasChunks(PartitionFetch partition) {
+        return turns.containsKey(partition);
+    }
+
+    private long heldBytes() {
+        return chunkBytes + reservedBytes;
+    }
+
+    private long backlogBytes() {
+        return mostBytes / 4 * 3;
+    }
+
+    private boolean hasRoom(int bytes, boolean isBacklog) {
+        return heldBytes() <= 0 || heldBytes() + bytes <= (isBacklog ? backlogBytes() : mostBytes);
     }
 
     /** Reserves space for a response; returns false if the limit is reached. One response is always allowed. */
-    boolean reserve(int bytes) {
-        if (!hasRoom(bytes)) {
+    boolean reserve(int bytes, boolean isBacklog) {
+        if (!hasRoom(bytes, isBacklog)) {
             return false;
         }
         reservedBytes += bytes;
@@ -42,34 +89,108 @@ final class Prefetched {
     }
 
     void add(FetchedChunk chunk) {
+        Chunks own = turns.computeIfAbsent(chunk.partition(), any -> new Chunks());
+        own.all.addLast(chunk);
+        own.bytes += chunk.bytes();
         chunkBytes += chunk.bytes();
-        chunks.addLast(chunk);
     }
 
-    /** Removes and returns the next chunk; its bytes count until it is {@link #drop}ped. */
+    /**
+     * Returns the next turn; null: no partition with a demand has a chunk. A chunk with a fault needs no demand.
+     */
     @Nullable
-    FetchedChunk next() {
-        return chunks.pollFirst();
-    }
-
-    /** Called when the chunk is not in use any more. */
-    void drop(FetchedChunk chunk) {
-        chunkBytes -= chunk.bytes();
-        chunk.drop();
-    }
-
-    /** Discards chunks that were fetched for an earlier position. */
-    void dropStale() {
-        chunks.removeIf(chunk -> {
-            boolean isStale = chunk.isStale();
-            if (isStale) {
-                drop(chunk);
+    Turn next(ToIntFunction<PartitionFetch> demand) {
+        for (Iterator<Chunks> each = turns.values().iterator(); each.hasNext(); ) {
+            Chunks own = each.next();
+            while (!own.all.isEmpty() && own.all.getFirst().isStale()) {
+                dropFirst(own);
             }
-            return isStale;
-        });
+            FetchedChunk first = own.all.peekFirst();
+            if (first == null) {
+                each.remove();
+                continue;
+            }
+            int records = first.fault() == null ? demand.applyAsInt(first.partition()) : 1;
+            if (records > 0) {
+                return new Turn(first, open(own, first), first.partition().position(), records);
+            }
+        }
+        return null;
+    }
+
+    private ChunkDecoder open(Chunks own, FetchedChunk first) {
+        Chunks before = last;
+        if (before != null && !before.equals(own) && before.decoder != null && decoderBytes > mostBytes) {
+            before.decoder.closeBatch();
+            count(before, 0);
+        }
+        last = own;
+        ChunkDecoder decoder = own.decoder;
+        if (decoder == null) {
+            decoder = spare == null ? new ChunkDecoder() : spare;
+            spare = null;
+            decoder.open(first);
+            own.decoder = decoder;
+        }
+        return decoder;
+    }
+
+    /**
+     * Ends a turn. The partition keeps its place only while the decoders of compressed batches exceed the limit, since
+     * its batch would have to be decompressed again.
+     */
+    void end(Turn turn, boolean isChunkDone) {
+        PartitionFetch partition = turn.chunk().partition();
+        Chunks own = turns.get(partition);
+        if (own == null) {
+            return; // The session is closed.
+        }
+        count(own, turn.decoder().memoryBytes());
+        if (isChunkDone) {
+            dropFirst(own);
+        }
+        if (isChunkDone || decoderBytes <= mostBytes) {
+            turns.remove(partition);
+            if (!own.all.isEmpty()) {
+                turns.put(partition, own);
+            }
+        }
+    }
+
+    private void count(Chunks own, long bytes) {
+        decoderBytes += bytes - own.decoderBytes;
+        own.decoderBytes = bytes;
+    }
+
+    private void dropFirst(Chunks own) {
+        if (own.decoder != null) {
+            own.decoder.drop();
+            spare = own.decoder;
+            own.decoder = null;
+            count(own, 0);
+        }
+        FetchedChunk chunk = own.all.removeFirst();
+        own.bytes -= chunk.bytes();
+        chunkBytes -= chunk.drop();
+    }
+
+    /** Discards the chunks of a partition. */
+    void drop(PartitionFetch partition) {
+        Chunks own = turns.remove(partition);
+        while (own != null && !own.all.isEmpty()) {
+            dropFirst(own);
+        }
+    }
+
+    /** Returns the partitions that have chunks, those with the most bytes first. */
+    List<PartitionFetch> largestFirst() {
+        return turns.entrySet().stream()
+                .sorted(Comparator.comparingLong(each -> -each.getValue().bytes))
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     void clear() {
-        chunks.clear();
+        turns.clear();
     }
 }

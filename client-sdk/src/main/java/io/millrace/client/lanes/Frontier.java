@@ -1,40 +1,71 @@
 package io.millrace.client.lanes;
 
+import io.millrace.record.KeyHash;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the finished records of a partition, and so how far its position may advance. Records may be read more than
  * once. Each one is admitted only once, unless {@link #await} requests it again. Not thread safe.
  */
 final class Frontier {
-    /** Offsets that were read, or known from the committed progress, and are not finished. */
-    private final TreeSet<Long> unfinished = new TreeSet<>();
+    /** Up to this number of offsets take no more space than the hash of their key. */
+    private static final int FEW_OFFSETS = 3;
+
+    /**
+     * Offsets that were read, or known from the committed progress, and are not finished. Each has its key, if that is
+     * known and orders the record.
+     */
+    private final TreeMap<Long, @Nullable ByteBuffer> unfinished = new TreeMap<>();
 
     /** Unfinished offsets whose records are not in memory; they arrive when they are read again. */
     private final TreeSet<Long> awaited = new TreeSet<>();
+
+    /** The keys of the committed progress. They apply to the offsets from {@link #scanned} to the end. */
+    private Map<Integer, Long> keys;
+
+    /** All offsets below this one were read since the progress was loaded. */
+    private long scanned;
 
     /** All offsets below this one were read at least once. */
     private long end;
 
     Frontier(Progress from) {
         this.end = from.end();
-        unfinished.addAll(from.unfinished());
+        this.scanned = from.position();
+        this.keys = from.keys();
+        from.unfinished().forEach(offset -> unfinished.put(offset, null));
         awaited.addAll(from.unfinished());
     }
 
     /**
-     * Returns whether to handle the record at this offset, which was just read. Returns false if it is finished or in
-     * memory already.
+     * Returns whether to handle the record at this offset, which was just read; {@link #add} must then follow. Returns false
+     * if it is finished or in memory already.
      */
-    boolean admit(long offset) {
+    boolean admit(long offset, byte @Nullable [] key) {
         reached(offset);
-        if (offset < end) {
-            return awaited.remove(offset);
-        }
-        end = offset + 1;
-        unfinished.add(offset);
-        return true;
+        boolean isWanted = awaited.remove(offset) || offset >= end || hasUnfinishedKey(offset, key);
+        reached(offset + 1);
+        return isWanted;
+    }
+
+    private boolean hasUnfinishedKey(long offset, byte @Nullable [] key) {
+        return !keys.isEmpty()
+                && key != null
+                && offset >= scanned
+                && offset >= keys.getOrDefault(KeyHash.murmur2(key), Long.MAX_VALUE);
+    }
+
+    /** @param key wraps its whole array; null: the record does not wait for the earlier ones of its key */
+    void add(long offset, @Nullable ByteBuffer key) {
+        unfinished.put(offset, key);
     }
 
     /**
@@ -44,11 +75,15 @@ final class Frontier {
         while (!awaited.isEmpty() && awaited.first() < position) {
             unfinished.remove(awaited.pollFirst());
         }
-        end = Math.max(end, position);
+        scanned = Math.max(scanned, position);
+        if (position >= end) {
+            end = position;
+            keys = Map.of();
+        }
     }
 
     void finish(long offset) {
-        if (!unfinished.remove(offset)) {
+        if (!unfinished.keySet().remove(offset)) {
             throw new IllegalStateException("offset " + offset + " was already marked as processed");
         }
     }
@@ -62,12 +97,39 @@ final class Frontier {
         awaited.addAll(offsets);
     }
 
-    /** Returns the lowest unfinished offset; if there is none, the offset that reading has reached. */
-    long position() {
-        return unfinished.isEmpty() ? end : unfinished.first();
+    /** Returns the lowest offset that must be read. */
+    long nextWanted() {
+        long unknown = keys.isEmpty() ? end : scanned;
+        return awaited.isEmpty() ? unknown : Math.min(unknown, awaited.first());
     }
 
+    /** Returns the progress with all unfinished offsets, or with keys in their place if more of it can be stored then. */
     Progress progress() {
-        return Progress.of(position(), end, unfinished);
+        Map<Integer, Long> open = new HashMap<>();
+        keys.forEach((hash, from) -> open.put(hash, Math.max(from, scanned)));
+        Progress exact = Progress.of(end, unfinished.keySet(), open);
+        long stored = exact.storedEnd();
+        if (stored == end) {
+            return exact;
+        }
+        Progress byKey = byKey(open);
+        return byKey.storedEnd() > stored ? byKey : exact;
+    }
+
+    /** A key's records finish in order, so its first unfinished offset stands for all later ones. */
+    @SuppressWarnings("ByteBufferBackingArray") // a key wraps its whole array
+    private Progress byKey(Map<Integer, Long> open) {
+        Map<ByteBuffer, List<Long>> ofKeys = new HashMap<>();
+        TreeSet<Long> single = new TreeSet<>();
+        unfinished.forEach((offset, key) ->
+                (key == null ? single : ofKeys.computeIfAbsent(key, any -> new ArrayList<>())).add(offset));
+        ofKeys.forEach((key, offsets) -> {
+            if (offsets.size() <= FEW_OFFSETS) {
+                single.addAll(offsets);
+            } else {
+                open.merge(KeyHash.murmur2(key.array()), offsets.get(0), Math::min);
+            }
+        });
+        return Progress.of(end, single, open);
     }
 }

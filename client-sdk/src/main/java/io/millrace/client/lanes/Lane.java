@@ -16,14 +16,19 @@ final class Lane<R> {
 
     boolean running;
 
-    /** The end of the pause after a failure. */
+    /** The end of the pause after a failure, or when a parked lane is retried. */
     long resumeNanos;
 
     @Nullable
     Poison poison;
 
+    /** The poison record, if it is kept for a timed retry. */
+    @Nullable
+    Item<R> poisonItem;
+
     /**
-     * Offsets of a parked lane, beginning with the poison record. Their records are read again when the lane resumes.
+     * Offsets that follow the items of a failing or parked lane. In a parked lane they begin with the poison record. Their
+     * records are read again when the lane resumes.
      */
     final List<Long> behind = new ArrayList<>();
 

@@ -1,11 +1,15 @@
 package io.millrace.client.lanes;
 
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** A partition whose records are handled. Only {@link Lanes} modifies it. */
 public final class Track<R> {
@@ -20,7 +24,22 @@ public final class Track<R> {
     /** Records that are being handled, the oldest first. */
     final Set<Item<R>> running = new LinkedHashSet<>();
 
-    /** Number of records in parked lanes, of which only the offset is kept. */
+    /** Lanes whose failing record has succeeded, and whose other records must be read again. */
+    final List<Lane<R>> recovered = new ArrayList<>();
+
+    /** Parked lanes that are retried after a time, the earliest first. */
+    final ArrayDeque<Lane<R>> retried = new ArrayDeque<>();
+
+    /** Lanes that are ready, but must wait until the ownership of the partition is confirmed. */
+    final List<Lane<R>> suspended = new ArrayList<>();
+
+    final Held held = new Held();
+
+    /** No record starts after this time; null: there is no limit. */
+    @Nullable
+    Long ownedUntilNanos;
+
+    /** Number of records in parked and failing lanes, of which only the offset is kept. */
     int left;
 
     boolean retired;

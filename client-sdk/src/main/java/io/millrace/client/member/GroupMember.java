@@ -47,10 +47,15 @@ public final class GroupMember {
 
     private static final long LEAVE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    private static final JoinRequest LEAVE = JoinRequest.newBuilder()
+            .setLeave(JoinRequest.Leave.getDefaultInstance())
+            .build();
+
     private final ClusterView cluster;
     private final MemberSettings settings;
     private final Supplier<Map<PartitionId, InProgress>> inHand;
     private final Runnable onChange;
+    private final Time time;
     private final LongSupplier machineNanos;
     private final RandomGenerator random;
     private final ScheduledExecutorService thread;
@@ -68,6 +73,9 @@ public final class GroupMember {
     /** When the oldest pending request was sent; only valid while a response is pending. */
     private long askedNanos;
 
+    /** The same time by the clock of sessions. */
+    private long askedSessionNanos;
+
     private boolean isAsking;
     private boolean isWelcome;
     private long pingNanos = FIRST_PING_NANOS;
@@ -78,6 +86,8 @@ public final class GroupMember {
     private @Nullable Fault ended;
 
     private volatile Standing standing;
+    private volatile long confirmedNanos;
+    private volatile long sessionNanos;
 
     /**
      * @param inHand the records that handlers are processing, to explain to operators why a partition makes no progress
@@ -98,7 +108,9 @@ public final class GroupMember {
         this.settings = settings;
         this.inHand = inHand;
         this.onChange = onChange;
+        this.time = time;
         this.machineNanos = machineNanos;
+        this.confirmedNanos = time.nanos();
         this.random = random;
         this.id = newId(random);
         this.coordinator = cluster.anyBroker();
@@ -122,6 +134,16 @@ public final class GroupMember {
     /** Returns the current state of the member. Any thread may call it. */
     public Standing standing() {
         return standing;
+    }
+
+    /** Returns the last time at which the session is known to have been alive. Any thread may call it. */
+    public long confirmedNanos() {
+        return confirmedNanos;
+    }
+
+    /** Returns the session timeout, once the member has partitions. Any thread may call it. */
+    public long sessionNanos() {
+        return sessionNanos;
     }
 
     /** Releases partitions that are finished, committed and not read any more. Any thread may call it. */
@@ -160,13 +182,13 @@ public final class GroupMember {
     public void leave() {
         thread.execute(() -> {
             leaving = true;
-            duties.clear();
-            if (stream == null || ended != null) {
-                left.complete(true);
+            failures = 0;
+            if (ended != null || !settings.leavesOnClose()) {
+                left.complete(false);
+            } else if (stream == null) {
+                connect(coordinator);
             } else {
-                say(JoinRequest.newBuilder()
-                        .setLeave(JoinRequest.Leave.getDefaultInstance())
-                        .build());
+                say(LEAVE);
             }
         });
         boolean heard =
@@ -176,7 +198,7 @@ public final class GroupMember {
                 settings.group(),
                 heard
                         ? "the group coordinator confirmed the leave request"
-                        : "the group coordinator did not respond, so the session will time out");
+                        : "the group coordinator has not confirmed it, so the session will time out");
         thread.execute(() -> {
             abandon("the member has left the group");
             thread.shutdown();
@@ -186,7 +208,7 @@ public final class GroupMember {
     // ---- on the member's thread
 
     private void connect(BrokerAddress to) {
-        if (leaving || ended != null) {
+        if (left.isDone() || ended != null || stream != null) {
             return;
         }
         coordinator = to;
@@ -206,6 +228,9 @@ public final class GroupMember {
                 }
             });
             ask(hello());
+            if (leaving) {
+                say(LEAVE);
+            }
         } catch (FaultException e) {
             end(e.fault());
         }
@@ -237,6 +262,7 @@ public final class GroupMember {
         if (!isAsking) {
             isAsking = true;
             askedNanos = machineNanos.getAsLong();
+            askedSessionNanos = time.nanos();
         }
         say(message);
     }
@@ -266,7 +292,8 @@ public final class GroupMember {
                         .setTopicId(each.topicId())
                         .setPartition(each.partition().partition())
                         .setRecords(hand.records())
-                        .setOldestMillis(hand.oldestMillis()));
+                        .setOldestMillis(hand.oldestMillis())
+                        .setParkedKeys(hand.parkedKeys()));
             }
         }
         return ping.build();
@@ -300,7 +327,11 @@ public final class GroupMember {
             case REVOKE -> duties.revoke(duties(message.getRevoke().getPartitionsList()));
             case FENCED -> fenced(message.getFenced());
             case MOVED -> moved(message.getMoved());
-            case PONG, MESSAGE_NOT_SET -> {
+            case PONG -> {
+                confirm();
+                return;
+            }
+            case MESSAGE_NOT_SET -> {
                 return;
             }
         }
@@ -317,15 +348,30 @@ public final class GroupMember {
         failures = 0;
         moves = 0;
         pingNanos = TimeUnit.MILLISECONDS.toNanos(Math.max(1, welcome.getPingIntervalMillis()));
+        sessionNanos = TimeUnit.MILLISECONDS.toNanos(welcome.getSessionTimeoutMillis());
         duties.welcome(duties(welcome.getOwnedList()));
+        publish(); // The confirmation must not apply to partitions that were lost.
+        confirm();
+    }
+
+    private void confirm() {
+        boolean wasDoubtful = time.nanos() - confirmedNanos > sessionNanos / 2;
+        confirmedNanos = askedSessionNanos;
+        if (wasDoubtful) {
+            onChange.run();
+        }
     }
 
     private void moved(JoinResponse.Moved moved) {
         abandon("the coordinator has moved");
         if (moved.hasLeader() && moves < MOVES_AT_ONCE) {
             moves++;
-            connect(new BrokerAddress(
-                    moved.getLeader().getHost(), moved.getLeader().getPort()));
+            BrokerAddress named = new BrokerAddress(
+                    moved.getLeader().getHost(), moved.getLeader().getPort());
+            if (named.equals(coordinator)) {
+                cluster.onWrongBroker(named);
+            }
+            connect(named);
         } else {
             retry();
         }
@@ -335,7 +381,9 @@ public final class GroupMember {
         LOG.warn("This member was fenced by group {}: {}", settings.group(), fenced.getMessage());
         abandon("fenced");
         duties.clear();
-        if (fenced.getReason() == FencedReason.SESSION_TIMED_OUT) {
+        if (leaving) {
+            left.complete(true);
+        } else if (fenced.getReason() == FencedReason.SESSION_TIMED_OUT) {
             id = newId(random);
             connect(coordinator);
         } else {
@@ -349,7 +397,7 @@ public final class GroupMember {
         }
         stream = null;
         number++;
-        if (leaving) {
+        if (leaving && !why.code().isRetryable()) {
             left.complete(true);
         } else if (why.code().isRetryable() || why.code() == ErrorCode.CANCELLED || why.code() == ErrorCode.INTERNAL) {
             LOG.debug("Stream of group {} to coordinator {} closed: {}", settings.group(), coordinator, why);
@@ -361,6 +409,9 @@ public final class GroupMember {
 
     private void end(Fault why) {
         ended = why;
+        if (leaving) {
+            left.complete(false);
+        }
         duties.clear();
         publish();
     }

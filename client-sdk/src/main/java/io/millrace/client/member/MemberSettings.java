@@ -11,6 +11,7 @@ import java.util.List;
  * @param sessionMillis the session timeout; 0: the broker's default
  * @param handoverMillis how long the member may keep a revoked partition; 0: no limit
  * @param isByLag whether partitions are assigned by their lag
+ * @param leavesOnClose false: the partitions stay with the instance until its session times out
  */
 public record MemberSettings(
         String group,
@@ -22,4 +23,5 @@ public record MemberSettings(
         int sessionMillis,
         int handoverMillis,
         boolean isByLag,
+        boolean leavesOnClose,
         Backoff backoff) {}

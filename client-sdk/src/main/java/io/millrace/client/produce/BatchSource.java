@@ -1,5 +1,6 @@
 package io.millrace.client.produce;
 
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * flushes. Thread safe.
  */
 final class BatchSource {
+    /** The memory of futures and callbacks is reserved in steps, because all threads share the budget. */
+    private static final int SLOT_STEP_BYTES = 4 << 10;
+
     private final BufferBudget budget;
     private final BatchPool pool;
     private final FlushGate gate;
@@ -50,22 +54,46 @@ final class BatchSource {
      * @return {@code null} if the budget does not allow a batch; the caller then keeps the credit
      */
     @Nullable
-    OutboundBatch begin(int recordBytes, int usualBytes, int credit, long waitedNanos) {
+    OutboundBatch begin(int recordBytes, int slotBytes, int usualBytes, int credit, long waitedNanos) {
         int least = roomFor(recordBytes);
         int size = Math.max(least, usualBytes);
         if (size > credit && !budget.tryTake(size - credit)) {
-            size = Math.max(least, credit);
+            size = least;
             if (size > credit && !budget.tryTake(size - credit)) {
                 return null;
             }
-        } else if (size < credit) {
-            budget.give(credit - size);
         }
-        return pool.take(size).begin(gate.begin(), nanos.getAsLong() + deliveryNanos - waitedNanos);
+        giveBack(credit - size);
+        OutboundBatch batch = pool.take(size).begin(gate.begin(), nanos.getAsLong() + deliveryNanos - waitedNanos);
+        // The first record may exceed the budget, so that every record that fits into the buffer can be sent.
+        budget.overdraw(slotBytes);
+        batch.countSlot(slotBytes, slotBytes);
+        return batch;
     }
 
-    /** Reserves memory so that the batch can grow to this size; returns false if the budget does not allow it. */
-    boolean grow(OutboundBatch batch, int bytes) {
+    /**
+     * Reserves memory for one more record of the batch; returns false if the budget does not allow it.
+     *
+     * @param credit bytes that the caller has reserved, and releases afterwards. They pay for the slot
+     */
+    boolean grow(OutboundBatch batch, int recordBytes, int slotBytes, int credit) {
+        if (!growArray(batch, batch.sizeInBytes() + recordBytes)) {
+            return false;
+        }
+        long step = Math.max(0, batch.missingFor(slotBytes));
+        if (step > credit) {
+            step = Math.max(step, SLOT_STEP_BYTES);
+            if (!budget.tryTake(step)) {
+                return false;
+            }
+        } else if (step > 0) {
+            budget.overdraw(step);
+        }
+        batch.countSlot(slotBytes, step);
+        return true;
+    }
+
+    private boolean growArray(OutboundBatch batch, int bytes) {
         if (bytes <= batch.chargedBytes()) {
             return true;
         }
@@ -97,11 +125,22 @@ final class BatchSource {
         budget.take(bytes, timeoutNanos);
     }
 
+    /** Replaces a batch that is known not to be written with smaller ones. */
+    List<OutboundBatch> split(OutboundBatch batch, int pieceBytes) {
+        List<OutboundBatch> pieces = batch.split(pieceBytes);
+        for (OutboundBatch piece : pieces) {
+            budget.overdraw(piece.allChargedBytes());
+            gate.add(piece.generation());
+        }
+        end(batch, false);
+        return pieces;
+    }
+
     /** Called when the batch has ended and its callbacks have returned. */
-    void end(OutboundBatch batch, boolean reusable) {
+    void end(OutboundBatch batch, boolean isAnswered) {
         long generation = batch.generation();
-        int bytes = batch.chargedBytes();
-        if (reusable) {
+        long bytes = batch.allChargedBytes();
+        if (batch.isReusable(isAnswered)) {
             pool.give(batch);
         }
         budget.give(bytes);

@@ -24,14 +24,24 @@ final class BrokerLane {
     private final SenderMailbox mailbox;
     private final Unanswered<Request> requests = new Unanswered<>();
     private final Pause pause = new Pause();
+    private final LinkWindow window;
     private @Nullable TalkStream<ProduceRequest, ProduceResponse> stream;
+    private long pendingBytes;
 
-    /** A pending request; its batches are in the order of its parts. */
-    record Request(List<Part> parts, long sentNanos) {}
+    /** When the oldest pending request was sent, or its predecessor was answered, whichever is later. */
+    private long oldestSinceNanos;
+
+    /**
+     * A pending request; its batches are in the order of its parts.
+     *
+     * @param carriedBytes its size, and that of the requests that were pending when it was sent
+     */
+    record Request(List<Part> parts, int bytes, long carriedBytes, long sentNanos) {}
 
     record Part(PartitionQueue queue, OutboundBatch batch) {}
 
-    BrokerLane(BrokerAddress broker, Supplier<Connection> connection, SenderMailbox mailbox) {
+    BrokerLane(BrokerAddress broker, Supplier<Connection> connection, SenderMailbox mailbox, long requestNanos) {
+        this.window = new LinkWindow(requestNanos);
         this.broker = broker;
         this.connection = connection;
         this.mailbox = mailbox;
@@ -45,13 +55,21 @@ final class BrokerLane {
         return requests.count();
     }
 
-    /** Returns whether the lane is not paused and the transport accepts more data. */
+    /** Returns whether the lane is not paused, and the window and the transport accept more data. */
     boolean isReady(long nowNanos) {
-        if (pause.lasts(nowNanos)) {
+        if (pause.lasts(nowNanos) || freeBytes() <= 0) {
             return false;
         }
         TalkStream<ProduceRequest, ProduceResponse> present = stream;
         return present == null || requests.count() == 0 || present.isReady();
+    }
+
+    LinkWindow window() {
+        return window;
+    }
+
+    long freeBytes() {
+        return window.bytes() - pendingBytes;
     }
 
     Pause pause() {
@@ -59,8 +77,12 @@ final class BrokerLane {
     }
 
     /** Sends a request, and opens a stream if there is none. If this fails, the stream is reported as closed. */
-    void send(ProduceRequest.Builder request, List<Part> parts, long nowNanos) {
-        long id = requests.add(new Request(parts, nowNanos));
+    void send(ProduceRequest.Builder request, List<Part> parts, int bytes, long nowNanos) {
+        if (requests.count() == 0) {
+            oldestSinceNanos = nowNanos;
+        }
+        pendingBytes += bytes;
+        long id = requests.add(new Request(parts, bytes, pendingBytes, nowNanos));
         TalkStream<ProduceRequest, ProduceResponse> present = stream;
         if (present == null) {
             present = open();
@@ -84,28 +106,38 @@ final class BrokerLane {
 
     /** Returns the request that belongs to the response; {@code null}: it is not pending any more. */
     @Nullable
-    Request answered(long ofStream, ProduceResponse response) {
+    Request answered(long ofStream, ProduceResponse response, long nowNanos) {
         if (requests.isPresent(ofStream)) {
             pause.succeeded();
         }
-        return requests.answered(ofStream, response.getRequestId());
+        Request oldest = requests.oldest();
+        Request request = requests.answered(ofStream, response.getRequestId());
+        if (request != null) {
+            pendingBytes -= request.bytes();
+            window.answered(request.carriedBytes(), nowNanos - request.sentNanos());
+            if (request.equals(oldest)) {
+                oldestSinceNanos = nowNanos;
+            }
+        }
+        return request;
     }
 
     /**
      * Called when a stream has ended. Returns its pending requests in the order in which they were sent; empty if the
      * stream was abandoned before.
      */
-    List<Request> closed(long ofStream) {
+    List<Request> closed(long ofStream, long nowNanos) {
         if (requests.isPresent(ofStream)) {
+            window.lost(pendingBytes, silentNanos(nowNanos));
+            pendingBytes = 0;
             stream = null;
         }
         return requests.closed(ofStream);
     }
 
-    /** Returns when the oldest pending request was sent; {@code now} if there is none. */
-    long oldestNanos(long nowNanos) {
-        Request oldest = requests.oldest();
-        return oldest == null ? nowNanos : oldest.sentNanos();
+    /** Returns how long a response has been due. The time that a request waits behind others does not count. */
+    long silentNanos(long nowNanos) {
+        return requests.count() == 0 ? 0 : nowNanos - oldestSinceNanos;
     }
 
     /** Returns the batches of the oldest pending request. */

@@ -38,6 +38,7 @@ final class EarlyRecords {
      * A record that waits.
      *
      * @param bytes the maximum size that it adds to a batch
+     * @param slotBytes the memory of its slot
      * @param credit bytes reserved for it in the memory budget
      * @param generation its generation in the {@link FlushGate}
      */
@@ -49,6 +50,7 @@ final class EarlyRecords {
             List<RecordHeader> headers,
             @Nullable Object slot,
             int bytes,
+            int slotBytes,
             int credit,
             long generation,
             long sentNanos) {

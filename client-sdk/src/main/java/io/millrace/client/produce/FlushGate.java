@@ -37,6 +37,16 @@ final class FlushGate {
         }
     }
 
+    /** Counts one more batch of a generation that is not empty. */
+    void add(long begun) {
+        lock.lock();
+        try {
+            openBatches.merge(begun, 1, Integer::sum);
+        } finally {
+            lock.unlock();
+        }
+    }
+
     void end(long begun) {
         lock.lock();
         try {

@@ -4,8 +4,12 @@ import com.google.protobuf.ByteString;
 import io.millrace.client.transport.SharedBytes;
 import io.millrace.error.Fault;
 import io.millrace.record.BatchBuilder;
+import io.millrace.record.BatchHeader;
+import io.millrace.record.BatchReader;
 import io.millrace.record.Compression;
+import io.millrace.record.DecodeLimits;
 import io.millrace.record.RecordHeader;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +19,11 @@ import org.jspecify.annotations.Nullable;
  * is taken from the queue, the sender's thread owns it. Its memory is reused for later batches.
  */
 final class OutboundBatch {
+    private static final DecodeLimits OWN_BATCH = new DecodeLimits(Integer.MAX_VALUE, Integer.MAX_VALUE, 1);
+
+    /** Covers the length of a record, and a timestamp that differs more from the first one of its new batch. */
+    private static final int RECORD_MARGIN_BYTES = 16;
+
     private final BatchBuilder builder;
     private @Nullable Object[] slots = new Object[64];
     private long[] timestamps = new long[64];
@@ -22,6 +31,10 @@ final class OutboundBatch {
     /** Bytes reserved in the memory budget: at least the size of the builder's array. */
     private int chargedBytes;
 
+    /** The memory of the records' futures and callbacks, and how much of the budget is reserved for it. */
+    private long slotBytes;
+
+    private long chargedSlotBytes;
     private long generation;
     private long deadlineNanos;
 
@@ -33,6 +46,8 @@ final class OutboundBatch {
     private int attempts;
     private boolean maybeWritten;
     private int sessionResets;
+    private int maxBytes = Integer.MAX_VALUE;
+    private boolean isPiece;
     private boolean ended;
     private @Nullable Fault lastFault;
 
@@ -64,6 +79,46 @@ final class OutboundBatch {
         timestamps[at] = timestamp;
     }
 
+    /**
+     * Returns copies of the records in smaller batches, which exceed this size only if they have a single record. They
+     * have the same deadline and generation. Only allowed if the batch is known not to be written.
+     */
+    List<OutboundBatch> split(int pieceBytes) {
+        List<OutboundBatch> pieces = new ArrayList<>();
+        BatchReader reader = new BatchReader(OWN_BATCH);
+        reader.open(builder.build(Compression.NONE), 0);
+        int leftBytes = sizeInBytes();
+        OutboundBatch piece = null;
+        for (int i = 0; reader.next(); i++) {
+            int bytes = reader.recordBytes() + RECORD_MARGIN_BYTES;
+            if (piece == null || piece.sizeInBytes() + (long) bytes > pieceBytes) {
+                leftBytes -= piece == null ? 0 : piece.sizeInBytes() - BatchHeader.SIZE;
+                piece = new OutboundBatch(Math.max(BatchHeader.SIZE + bytes, Math.min(pieceBytes, leftBytes)));
+                piece.begin(generation, deadlineNanos).isPiece = true;
+                piece.lastFault = lastFault;
+                pieces.add(piece);
+            }
+            piece.append(timestamps[i], reader.key(), reader.value(), reader.headers(), slots[i]);
+            piece.chargedSlotBytes += slotBytes / recordCount();
+        }
+        pieces.forEach(each -> each.slotBytes = each.chargedSlotBytes);
+        return pieces;
+    }
+
+    /** Makes the sender split this batch before it is sent again. */
+    void limit(int bytes) {
+        maxBytes = bytes;
+    }
+
+    int maxBytes() {
+        return maxBytes;
+    }
+
+    /** Returns the size of the last attempt, after compression. */
+    int sentBytes() {
+        return encoded == null ? sizeInBytes() : encoded.size();
+    }
+
     int sizeInBytes() {
         return builder.estimatedSize();
     }
@@ -78,6 +133,21 @@ final class OutboundBatch {
 
     void charge(int bytes) {
         chargedBytes = bytes;
+    }
+
+    /** Returns how much must be reserved before a slot of this size is added. */
+    long missingFor(int moreSlotBytes) {
+        return slotBytes + moreSlotBytes - chargedSlotBytes;
+    }
+
+    void countSlot(int bytes, long reservedBytes) {
+        slotBytes += bytes;
+        chargedSlotBytes += reservedBytes;
+    }
+
+    /** Returns all that is reserved for this batch in the memory budget. */
+    long allChargedBytes() {
+        return chargedBytes + chargedSlotBytes;
     }
 
     long generation() {
@@ -175,14 +245,17 @@ final class OutboundBatch {
         return timestamps;
     }
 
-    /** Returns whether its memory is not in use any more, because its only request has a response. */
-    boolean isReusable() {
-        return attempts <= 1;
+    /** Returns whether the pool may have it. The transport may still read the array of an attempt without a response. */
+    boolean isReusable(boolean isAnswered) {
+        return !isPiece && attempts <= (isAnswered ? 1 : 0);
     }
 
     void clear() {
         Arrays.fill(slots, 0, builder.recordCount(), null);
         builder.clear();
+        slotBytes = 0;
+        chargedSlotBytes = 0;
+        maxBytes = Integer.MAX_VALUE;
         order = 0;
         session = null;
         encoded = null;

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * batch to retry waits until all batches behind it have a response, too. Then they are sent again in the original order
  * and with the original sequence numbers. If a batch fails and is known not to be written, its successors cannot be
  * written either, because the broker rejects gaps in the sequence. They continue under the next epoch of the producer.
- * The new epoch also fences copies of the failed batch that may still be in transit.
+ * The new epoch also fences copies of the failed batch that may still be in transit. Such batches return to their queue,
+ * where they can be split.
  *
  * <p>All batches in flight are at one broker. If the leader changes, nothing is sent to the new leader until the
  * previous one has responded to all batches, or they have timed out. A failed batch is retried after a pause, or at
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class PartitionFlight {
     /** Maximum number of consecutive times that a batch is sent to another broker without a pause. */
     private static final int MOVES_AT_ONCE = 2;
+
+    /** Enough to find an invalid record in the largest batch. If none is valid, further splits would not help. */
+    private static final int MAX_REFUSALS = 32;
 
     private final ArrayDeque<OutboundBatch> inFlight = new ArrayDeque<>();
     private final ArrayList<OutboundBatch> again = new ArrayList<>();
@@ -39,6 +43,10 @@ final class PartitionFlight {
     private boolean broken;
     private boolean sessionAsked;
     private int failures;
+
+    /** Batches that were refused for their content since the last success. */
+    private int refusals;
+
     private long pausedUntilNanos;
     private boolean paused;
     private int movesLeft = MOVES_AT_ONCE;
@@ -75,7 +83,7 @@ final class PartitionFlight {
             return Next.NOTHING;
         }
         OutboundBatch oldest = inFlight.peekFirst();
-        if (oldest != null && again.isEmpty() && nextOrder - oldest.order() >= maxInFlight) {
+        if (oldest != null && again.isEmpty() && nextOrder - oldest.order() >= (refusals > 0 ? 1 : maxInFlight)) {
             // The limit counts from the oldest batch in flight, not the number of batches in flight. Responses arrive
             // in any order, and the broker detects duplicates only of the last few batches. It could not distinguish an
             // older batch from a missing one.
@@ -91,13 +99,10 @@ final class PartitionFlight {
                 // The broker rejects it until its predecessors are stored.
                 return Next.NOTHING;
             }
-            if (first.session() == null) {
-                return inFlight.isEmpty() ? needOr(Next.AGAIN) : Next.NOTHING;
-            }
-            return Next.AGAIN;
+            return first.session() == null ? Next.NOTHING : Next.AGAIN;
         }
         if (broken || session == null) {
-            return inFlight.isEmpty() ? needOr(Next.NEW) : Next.NOTHING;
+            return inFlight.isEmpty() ? Next.NEEDS_SESSION : Next.NOTHING;
         }
         return Next.NEW;
     }
@@ -119,8 +124,15 @@ final class PartitionFlight {
         return last != null && last.code() == ErrorCode.OUT_OF_ORDER_SEQUENCE;
     }
 
-    private Next needOr(Next next) {
-        return broken || session == null ? Next.NEEDS_SESSION : next;
+    /** Removes and returns the batches to retry, once all of them are known not to be written. */
+    List<OutboundBatch> takeUnwritten() {
+        if (again.isEmpty() || !inFlight.isEmpty() || again.get(0).session() != null) {
+            return List.of();
+        }
+        List<OutboundBatch> unwritten = List.copyOf(again);
+        again.clear();
+        load = 0;
+        return unwritten;
     }
 
     /** Returns when the pause ends; only valid while {@link #isPaused}. */
@@ -203,13 +215,14 @@ final class PartitionFlight {
 
     void succeeded() {
         failures = 0;
+        refusals = 0;
         movesLeft = MOVES_AT_ONCE;
     }
 
     /** Schedules a retry of the batch, after a pause. */
     void sendAgain(OutboundBatch batch) {
         inFlight.remove(batch);
-        if (broken && batch.order() > brokenAfter) {
+        if (followsGap(batch)) {
             batch.forgetSequence();
         }
         int at = 0;
@@ -218,6 +231,20 @@ final class PartitionFlight {
         }
         again.add(at, batch);
         load = inFlight.size() + again.size();
+    }
+
+    /** Counts a batch that was refused for its content. Returns whether to search it for the record at fault. */
+    boolean countRefusal() {
+        return ++refusals <= MAX_REFUSALS;
+    }
+
+    void forgetRefusals() {
+        refusals = 0;
+    }
+
+    /** Returns whether the batch cannot be written under its session, because a predecessor was not. */
+    boolean followsGap(OutboundBatch batch) {
+        return broken && batch.order() > brokenAfter;
     }
 
     int countFailure() {

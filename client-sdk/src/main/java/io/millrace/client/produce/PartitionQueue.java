@@ -6,6 +6,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.record.RecordHeader;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * The sender takes batches from the front. {@link PartitionFlight} has the state that only the sender uses.
  */
 final class PartitionQueue {
+    /** Added to the load of a stalled partition, so that any other one is preferred. */
+    private static final int STALLED_LOAD = 1 << 20;
+
     private final String topic;
     private final int partition;
     private final BatchSource batches;
@@ -37,8 +41,12 @@ final class PartitionQueue {
     @GuardedBy("lock")
     private int usualBytes = BatchPool.SMALLEST_BYTES;
 
-    /** A hint for the selection of a partition; read without the lock. */
-    private volatile boolean hasOpen;
+    /** Batches are filled up to this size. It is lower than the setting after the broker has refused a larger one. */
+    private volatile int batchBytes;
+
+    // Hints for the selection of a partition, which are read without the lock.
+    private final AtomicInteger turn = new AtomicInteger();
+    private volatile boolean isStalled;
 
     private volatile int fullCount;
 
@@ -58,6 +66,7 @@ final class PartitionQueue {
         this.topic = topic;
         this.partition = partition;
         this.batches = batches;
+        this.batchBytes = batches.batchBytes();
         this.flight = new PartitionFlight();
     }
 
@@ -77,6 +86,7 @@ final class PartitionQueue {
      * Appends a record.
      *
      * @param recordBytes the maximum size that it adds to a batch
+     * @param slotBytes the memory of its slot
      * @param credit bytes that the caller has reserved for it in the memory budget; the unused part is released
      * @param waitedNanos time since the send
      */
@@ -87,6 +97,7 @@ final class PartitionQueue {
             List<RecordHeader> headers,
             @Nullable Object slot,
             int recordBytes,
+            int slotBytes,
             int credit,
             long waitedNanos) {
         lock.lock();
@@ -97,23 +108,22 @@ final class PartitionQueue {
             }
             boolean filled = closeIfTooSmall(recordBytes);
             OutboundBatch into = open;
-            if (into != null && !batches.grow(into, into.sizeInBytes() + recordBytes)) {
+            if (into != null && !batches.grow(into, recordBytes, slotBytes, credit)) {
                 filled = true;
                 closeOpen();
                 into = null;
             }
             if (into == null) {
-                into = batches.begin(recordBytes, usualBytes, credit, waitedNanos);
+                into = batches.begin(recordBytes, slotBytes, usualBytes, credit, waitedNanos);
                 if (into == null) {
                     return Appended.NEEDS_ROOM;
                 }
                 open = into;
-                hasOpen = true;
             } else {
                 batches.giveBack(credit);
             }
             into.append(timestamp, key, value, headers, slot);
-            if (into.sizeInBytes() >= batches.batchBytes()) {
+            if (into.sizeInBytes() >= batchBytes) {
                 closeOpen();
                 filled = true;
             }
@@ -134,7 +144,7 @@ final class PartitionQueue {
     @GuardedBy("lock")
     private boolean closeIfTooSmall(int recordBytes) {
         OutboundBatch present = open;
-        if (present == null || present.sizeInBytes() + (long) recordBytes <= batches.batchBytes()) {
+        if (present == null || present.sizeInBytes() + (long) recordBytes <= batchBytes) {
             return false;
         }
         closeOpen();
@@ -148,7 +158,7 @@ final class PartitionQueue {
             full.addLast(present);
             fullCount = full.size();
             open = null;
-            hasOpen = false;
+            turn.incrementAndGet();
             batches.filled();
         }
     }
@@ -165,7 +175,7 @@ final class PartitionQueue {
             } else {
                 taken = open;
                 open = null;
-                hasOpen = false;
+                turn.incrementAndGet();
             }
             if (taken != null) {
                 usualBytes = Math.max(BatchPool.sizeFor(taken.sizeInBytes()), usualBytes / 2);
@@ -176,16 +186,60 @@ final class PartitionQueue {
         }
     }
 
-    /** Takes the next batch if its deadline has passed. */
+    /** Takes the next batch, and splits it first if it exceeds this size or a limit that the broker has shown. */
     @Nullable
-    OutboundBatch takeExpired(long nowNanos) {
+    OutboundBatch take(int maxBytes) {
+        OutboundBatch taken = take();
+        if (taken == null) {
+            return null;
+        }
+        int limit = Math.min(Math.min(maxBytes, batchBytes), taken.maxBytes());
+        if (taken.sizeInBytes() <= limit || taken.recordCount() == 1) {
+            return taken;
+        }
+        List<OutboundBatch> pieces = batches.split(taken, limit);
+        putBack(pieces.subList(1, pieces.size()));
+        return pieces.get(0);
+    }
+
+    /** Returns batches that are known not to be written to the front of the queue. Only the sender calls it. */
+    void putBack(List<OutboundBatch> unwritten) {
         lock.lock();
         try {
-            OutboundBatch next = full.isEmpty() ? open : full.peekFirst();
-            return next != null && nowNanos - next.deadlineNanos() >= 0 ? take() : null;
+            for (int i = unwritten.size() - 1; i >= 0; i--) {
+                full.addFirst(unwritten.get(i));
+                batches.filled();
+            }
+            fullCount = full.size();
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Lowers the size of batches, until {@link #forgetLimit}. */
+    void limit(int bytes) {
+        batchBytes = Math.min(batchBytes, bytes);
+    }
+
+    void forgetLimit() {
+        batchBytes = batches.batchBytes();
+    }
+
+    /** Returns whether a batch that was not sent has a deadline before this time. */
+    boolean hasDeadlineBefore(long nanos) {
+        lock.lock();
+        try {
+            OutboundBatch next = full.isEmpty() ? open : full.peekFirst();
+            return next != null && nanos - next.deadlineNanos() >= 0;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Takes the next batch if its deadline has passed. */
+    @Nullable
+    OutboundBatch takeExpired(long nowNanos) {
+        return hasDeadlineBefore(nowNanos) ? take() : null;
     }
 
     /** Removes the queue from the sender's list if it is empty; the next append notifies the sender again. */
@@ -212,13 +266,22 @@ final class PartitionQueue {
         }
     }
 
-    boolean hasOpenBatch() {
-        return hasOpen;
+    /** Returns a number that changes when records without a key should go to another partition. */
+    int turn() {
+        return turn.get();
+    }
+
+    /** Sets whether the partition's batches are failing or late. */
+    void stalled(boolean is) {
+        if (is) {
+            turn.incrementAndGet();
+        }
+        isStalled = is;
     }
 
     /** Returns a measure of the waiting records, only for comparison with other queues. */
     int load() {
-        return fullCount + flight.load();
+        return fullCount + flight.load() + (isStalled ? STALLED_LOAD : 0);
     }
 
     @Override

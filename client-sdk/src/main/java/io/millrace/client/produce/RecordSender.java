@@ -32,6 +32,9 @@ public final class RecordSender {
     /** Memory of a record that waits for its topic's metadata, in addition to its own bytes. */
     private static final int EARLY_OVERHEAD_BYTES = 200;
 
+    /** The memory of a future with one dependent action, or of a callback, and of their place in a batch. */
+    private static final int SLOT_BYTES = 128;
+
     /** The key determines the partition, or else the producer. */
     public static final int ANY_PARTITION = -1;
 
@@ -39,6 +42,7 @@ public final class RecordSender {
     private final ProduceSettings settings;
     private final Settlement settlement;
     private final LongSupplier nanos;
+    private final RandomGenerator random;
     private final Executor background;
     private final BufferBudget budget;
     private final BatchSource batches;
@@ -66,6 +70,7 @@ public final class RecordSender {
         this.settings = settings;
         this.settlement = settlement;
         this.nanos = nanos;
+        this.random = random;
         this.background = background;
         this.budget = new BufferBudget(settings.bufferBytes(), nanos);
         this.gate = new FlushGate(nanos);
@@ -98,6 +103,7 @@ public final class RecordSender {
      *
      * @param partition a partition, or {@link #ANY_PARTITION}
      * @param slot passed to the {@link Settlement} with the result of the record, unless this method throws
+     * @param slotKeepsRecord whether the slot refers to the caller's record, whose memory then counts too
      * @throws FaultException if the record cannot be sent: unknown topic or partition, record too large, or no memory
      */
     public void send(
@@ -107,28 +113,33 @@ public final class RecordSender {
             byte @Nullable [] key,
             byte @Nullable [] value,
             List<RecordHeader> headers,
-            @Nullable Object slot) {
+            @Nullable Object slot,
+            boolean slotKeepsRecord) {
         int bytes = recordBytes(topic, key, value, headers);
+        int slotBytes = slotKeepsRecord ? SLOT_BYTES * (2 + headers.size()) + bytes : SLOT_BYTES;
         int credit = 0;
         while (true) {
             TopicQueues queues = topics.get(topic);
             if (queues == null) {
                 queues = topics.computeIfAbsent(topic, this::begin);
             }
-            TopicImage image = queues.early().image();
-            if (image == null) {
-                image = learn(queues.early(), topic);
+            PartitionQueue queue;
+            try {
+                queue = queue(queues, topic, partition, key, headers);
+            } catch (FaultException e) {
+                batches.giveBack(credit);
+                throw e;
             }
-            if (image == null) {
+            if (queue == null) {
                 batches.giveBack(credit);
                 credit = 0;
-                if (hold(queues.early(), partition, timestamp, key, value, headers, slot, bytes)) {
+                if (hold(queues.early(), partition, timestamp, key, value, headers, slot, bytes, slotBytes)) {
                     return;
                 }
                 continue;
             }
-            PartitionQueue queue = queues.queue(PartitionChoice.of(queues, image, partition, key, headers));
-            PartitionQueue.Appended appended = queue.append(timestamp, key, value, headers, slot, bytes, credit, 0);
+            PartitionQueue.Appended appended =
+                    queue.append(timestamp, key, value, headers, slot, bytes, slotBytes, credit, 0);
             if (appended != PartitionQueue.Appended.NEEDS_ROOM) {
                 tell(queue, appended);
                 return;
@@ -136,6 +147,23 @@ public final class RecordSender {
             credit = BatchSource.roomFor(bytes);
             waitForRoom(credit);
         }
+    }
+
+    /** Returns the queue of a record; null: the record must wait for its topic's metadata. */
+    private @Nullable PartitionQueue queue(
+            TopicQueues queues, String topic, int partition, byte @Nullable [] key, List<RecordHeader> headers) {
+        TopicImage image = queues.early().image();
+        if (image == null) {
+            image = learn(queues.early(), topic);
+        }
+        if (image == null) {
+            return null;
+        }
+        if (partition >= image.partitionCount()) {
+            image = cluster.current(
+                    topic, Math.max(FIRST_LOOK_NANOS, Math.min(settings.maxBlockNanos(), settings.requestNanos())));
+        }
+        return queues.queue(PartitionChoice.of(queues, image, partition, key, headers));
     }
 
     private void tell(PartitionQueue queue, PartitionQueue.Appended appended) {
@@ -153,7 +181,8 @@ public final class RecordSender {
         return new TopicQueues(
                 topic,
                 batches,
-                new EarlyRecords(topic, cluster, new Placing(), settings.deliveryNanos(), nanos, background));
+                new EarlyRecords(topic, cluster, new Placing(), settings.deliveryNanos(), nanos, background),
+                random.nextInt(1 << 30));
     }
 
     /** Queues a record until the topic's metadata is available. Returns false if it is available now. */
@@ -165,8 +194,9 @@ public final class RecordSender {
             byte @Nullable [] value,
             List<RecordHeader> headers,
             @Nullable Object slot,
-            int bytes) {
-        int credit = bytes + EARLY_OVERHEAD_BYTES;
+            int bytes,
+            int slotBytes) {
+        int credit = (int) Math.min(settings.bufferBytes(), (long) bytes + slotBytes + EARLY_OVERHEAD_BYTES);
         if (!budget.tryTake(credit)) {
             waitForRoom(credit);
         }
@@ -174,7 +204,17 @@ public final class RecordSender {
         boolean waits = false;
         try {
             waits = early.add(new EarlyRecords.EarlyRecord(
-                    partition, timestamp, key, value, headers, slot, bytes, credit, generation, nanos.getAsLong()));
+                    partition,
+                    timestamp,
+                    key,
+                    value,
+                    headers,
+                    slot,
+                    bytes,
+                    slotBytes,
+                    credit,
+                    generation,
+                    nanos.getAsLong()));
             return waits;
         } finally {
             if (!waits) {
@@ -207,6 +247,7 @@ public final class RecordSender {
                                 early.headers(),
                                 early.slot(),
                                 early.bytes(),
+                                early.slotBytes(),
                                 batches.growCredit(early.credit(), early.bytes()),
                                 nanos.getAsLong() - early.sentNanos()));
                 gate.end(early.generation());
@@ -245,8 +286,13 @@ public final class RecordSender {
         return (int) bytes;
     }
 
+    /** Returns whether this thread completes the records, so that it must not wait for one. */
+    public boolean isSenderThread() {
+        return Thread.currentThread().equals(thread);
+    }
+
     private void waitForRoom(int bytes) {
-        if (Thread.currentThread() == thread) {
+        if (isSenderThread()) {
             throw Faults.failed(
                     ErrorCode.OVERLOADED,
                     "producer",
@@ -281,6 +327,7 @@ public final class RecordSender {
         TopicQueues queues = topics.get(topic);
         if (queues != null) {
             queues.early().image(cluster.cached(topic));
+            queues.forEach(PartitionQueue::forgetLimit);
         }
         mailbox.wake();
     }
@@ -291,7 +338,7 @@ public final class RecordSender {
      * @throws FaultException CANCELLED on an interrupt; INTERNAL if the sender exceeds its own deadlines
      */
     public void flush() {
-        if (Thread.currentThread() == thread) {
+        if (isSenderThread()) {
             throw new IllegalStateException("flush cannot be called from a callback because it would deadlock");
         }
         // Each batch ends with its delivery timeout at the latest; the additional time is for slow callbacks.
@@ -320,7 +367,7 @@ public final class RecordSender {
         closed = true;
         budget.close();
         long deadline = nanos.getAsLong() + timeoutNanos;
-        boolean fromCallback = Thread.currentThread() == thread;
+        boolean fromCallback = isSenderThread();
         try {
             if (!fromCallback && timeoutNanos > 0) {
                 await(timeoutNanos);

@@ -8,6 +8,7 @@ import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
+import io.millrace.record.Compression;
 import io.millrace.v1.ProducePart;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.ProduceResponse;
@@ -48,6 +49,9 @@ final class Sender implements Runnable {
      * stream only if this is the case.
      */
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Records without a key avoid a partition whose oldest batch has waited for this time. */
+    private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final ClusterView cluster;
     private final ProduceSettings settings;
@@ -107,7 +111,7 @@ final class Sender implements Runnable {
             }
             failAll(Fault.of(
                     ErrorCode.CANCELLED, "producer", "the producer was closed before the record could be sent"));
-        } catch (RuntimeException | Error e) {
+        } catch (Throwable e) {
             LOG.error("The producer's sender thread failed; no more records will be sent", e);
             failAll(Fault.of(ErrorCode.INTERNAL, "producer", "the producer's sender thread failed: " + e));
             throw e;
@@ -162,7 +166,7 @@ final class Sender implements Runnable {
             for (Map.Entry<BrokerLane, Draft> each : drafts.entrySet()) {
                 Draft draft = each.getValue();
                 if (!draft.parts.isEmpty()) {
-                    each.getKey().send(draft.request, draft.parts, now);
+                    each.getKey().send(draft.request, draft.parts, draft.plainBytes, now);
                     progress = true;
                 }
             }
@@ -177,6 +181,10 @@ final class Sender implements Runnable {
         List<PartitionQueue> last = new ArrayList<>();
         for (Iterator<PartitionQueue> each = waiting.iterator(); each.hasNext(); ) {
             PartitionQueue queue = each.next();
+            List<OutboundBatch> unwritten = queue.flight().takeUnwritten();
+            if (!unwritten.isEmpty()) {
+                queue.putBack(unwritten);
+            }
             if (cluster.leader(queue.topic(), queue.partition()) == null && cluster.seeksLeader(queue.topic())) {
                 continue;
             }
@@ -185,7 +193,7 @@ final class Sender implements Runnable {
                 continue;
             }
             Draft draft = drafts.computeIfAbsent(lane, any -> new Draft());
-            if (draft.bytes >= REQUEST_BYTES) {
+            if (draft.bytes >= REQUEST_BYTES || draft.plainBytes >= lane.freeBytes()) {
                 continue;
             }
             boolean gave = offer(queue, lane, draft, now);
@@ -206,7 +214,8 @@ final class Sender implements Runnable {
     private BrokerLane lane(PartitionQueue queue) {
         BrokerAddress leader = cluster.leader(queue.topic(), queue.partition());
         BrokerAddress to = leader != null ? leader : cluster.anyBroker();
-        return lanes.computeIfAbsent(to, each -> new BrokerLane(each, () -> cluster.connection(each), mailbox));
+        return lanes.computeIfAbsent(
+                to, each -> new BrokerLane(each, () -> cluster.connection(each), mailbox, settings.requestNanos()));
     }
 
     /** Adds the next batch of the queue to the request. Returns false if none may be sent now. */
@@ -224,7 +233,7 @@ final class Sender implements Runnable {
             }
             case AGAIN -> batch = flight.takeAgain(to, leads);
             case NEW -> {
-                OutboundBatch taken = queue.take();
+                OutboundBatch taken = queue.take(lane.window().bytes());
                 if (taken != null) {
                     batch = flight.departNew(taken, to, leads);
                 }
@@ -257,10 +266,14 @@ final class Sender implements Runnable {
         private final List<BrokerLane.Part> parts = new ArrayList<>();
         private int bytes;
 
+        /** The size before compression, by which batches are also split to fit the link's window. */
+        private int plainBytes;
+
         void add(ProducePart part, PartitionQueue queue, OutboundBatch batch) {
             request.addParts(part);
             parts.add(new BrokerLane.Part(queue, batch));
             bytes += part.getBatch().size();
+            plainBytes += batch.sizeInBytes();
         }
     }
 
@@ -268,7 +281,7 @@ final class Sender implements Runnable {
 
     private void onAnswer(SenderEvent.Answered answered) {
         ProduceResponse response = answered.response();
-        BrokerLane.Request request = answered.lane().answered(answered.stream(), response);
+        BrokerLane.Request request = answered.lane().answered(answered.stream(), response, nanos.getAsLong());
         if (request == null) {
             return;
         }
@@ -292,18 +305,21 @@ final class Sender implements Runnable {
             return;
         }
         if (result.hasError()) {
-            onFault(lane, part, FaultCodec.decode(result.getError()));
+            onFault(lane, part, cluster.unlessRenewing(lane.broker(), FaultCodec.decode(result.getError())));
             return;
         }
         PartitionFlight flight = part.queue().flight();
         flight.remove(part.batch());
         flight.succeeded();
+        if (flight.isIdle()) {
+            part.queue().stalled(false);
+        }
         revisit(part.queue());
         ends.delivered(part.queue(), part.batch(), result);
     }
 
     private void onClosed(SenderEvent.StreamClosed closed) {
-        List<BrokerLane.Request> lost = closed.lane().closed(closed.stream());
+        List<BrokerLane.Request> lost = closed.lane().closed(closed.stream(), nanos.getAsLong());
         if (stopped) {
             return;
         }
@@ -344,6 +360,7 @@ final class Sender implements Runnable {
         switch (fault.code()) {
             case OUT_OF_ORDER_SEQUENCE -> onOutOfOrder(part, fault);
             case SESSION_EXPIRED -> onSessionExpired(part, fault);
+            case BATCH_TOO_LARGE, BATCH_EXPANDS_TOO_FAR, INVALID_RECORD -> onContentRefused(part, fault);
             default -> {
                 if (fault.code().isRetryable()) {
                     cluster.onRefused(queue.topic(), queue.partition(), lane.broker(), fault);
@@ -358,6 +375,30 @@ final class Sender implements Runnable {
         }
     }
 
+    /** Retries the records in smaller batches, so that none fails only because of its neighbours. */
+    private void onContentRefused(BrokerLane.Part part, Fault fault) {
+        PartitionFlight flight = part.queue().flight();
+        OutboundBatch batch = part.batch();
+        boolean isOfSize = fault.code() != ErrorCode.INVALID_RECORD;
+        boolean mayHelp = flight.countRefusal() || isOfSize;
+        if (!mayHelp || batch.recordCount() == 1 || batch.maybeWritten() || fault.effect() == Effect.UNKNOWN) {
+            giveUp(part, fault);
+            return;
+        }
+        batch.limit(batch.sizeInBytes() / 2);
+        if (isOfSize && fault.detail() instanceof Fault.LimitHit hit && hit.limit() < batch.sentBytes()) {
+            // The broker's limit applies after compression.
+            int bytes = (int) (hit.limit() * batch.sizeInBytes() / batch.sentBytes());
+            int margin = settings.compression() == Compression.NONE ? 0 : bytes / 8;
+            batch.limit(bytes - margin);
+            part.queue().limit(bytes - margin);
+        }
+        batch.failedOnce(fault, false);
+        flight.breakAfter(batch.order() - 1);
+        flight.sendAgain(batch);
+        revisit(part.queue());
+    }
+
     /**
      * Handles a gap in the sequence: the batch was not written. Its predecessor must be stored first. If the
      * predecessor has failed with an unknown outcome, a new session is needed.
@@ -365,7 +406,7 @@ final class Sender implements Runnable {
     private void onOutOfOrder(BrokerLane.Part part, Fault fault) {
         PartitionFlight flight = part.queue().flight();
         OutboundBatch batch = part.batch();
-        if (!flight.hasEarlier(batch)) {
+        if (!flight.hasEarlier(batch) && !flight.followsGap(batch)) {
             if (batch.countSessionReset() > 2) {
                 giveUp(part, fault);
                 return;
@@ -379,7 +420,7 @@ final class Sender implements Runnable {
     private void onSessionExpired(BrokerLane.Part part, Fault fault) {
         PartitionFlight flight = part.queue().flight();
         OutboundBatch batch = part.batch();
-        if (flight.hasEarlier(batch)) {
+        if (flight.hasEarlier(batch) || flight.followsGap(batch)) {
             sendAgain(part, fault);
             return;
         }
@@ -404,6 +445,7 @@ final class Sender implements Runnable {
         part.batch().failedOnce(fault, fault.effect() == Effect.UNKNOWN);
         flight.sendAgain(part.batch());
         if (fault.code() != ErrorCode.OUT_OF_ORDER_SEQUENCE) {
+            part.queue().stalled(true);
             boolean searches =
                     fault.code().retry() == ErrorCode.Retry.ELSEWHERE || fault.code() == ErrorCode.SHARD_UNAVAILABLE;
             pause(flight, searches ? cluster.search() : settings.backoff());
@@ -427,7 +469,7 @@ final class Sender implements Runnable {
             flight.breakAfter(batch.order());
         }
         revisit(part.queue());
-        ends.failed(batch, unknown ? Fault.unknown(fault.code(), fault.resource(), fault.message()) : fault, false);
+        ends.failed(batch, unknown ? Fault.unknown(fault.code(), fault.resource(), fault.message()) : fault);
     }
 
     private void revisit(PartitionQueue queue) {
@@ -448,12 +490,12 @@ final class Sender implements Runnable {
      * another broker leads one of the waiting partitions now.
      */
     private void giveUpSilent(BrokerLane lane, long now) {
-        long silent = now - lane.oldestNanos(now);
-        if (silent >= settings.requestNanos()) {
+        long silent = lane.silentNanos(now);
+        if (silent >= lane.window().timeoutNanos()) {
             LOG.warn(
                     "Broker {} has not responded for {} ms; closing the produce stream",
                     lane.broker(),
-                    TimeUnit.NANOSECONDS.toMillis(settings.requestNanos()));
+                    TimeUnit.NANOSECONDS.toMillis(silent));
             lane.abandon("the request timed out");
         } else if (silent >= SILENCE_NANOS) {
             boolean deposed = false;
@@ -479,14 +521,20 @@ final class Sender implements Runnable {
                 if (!unknown && batch.session() != null) {
                     flight.breakAfter(batch.order());
                 }
-                ends.failed(batch, expired(queue, batch, unknown), false);
+                ends.failed(batch, expired(queue, batch, unknown));
             }
         }
         if (flight.isIdle()) {
             for (OutboundBatch batch = queue.takeExpired(now); batch != null; batch = queue.takeExpired(now)) {
-                ends.failed(batch, expired(queue, batch, false), true);
+                ends.failed(batch, expired(queue, batch, false));
             }
         }
+        long late = now + settings.deliveryNanos() - Math.min(STALLED_NANOS, settings.deliveryNanos() / 2);
+        queue.stalled(
+                flight.isIdle()
+                        ? queue.hasDeadlineBefore(late)
+                        : flight.hasAgain() || !flight.expired(late).isEmpty());
+        flight.forgetRefusals();
     }
 
     private Fault expired(PartitionQueue queue, OutboundBatch batch, boolean unknown) {
@@ -545,10 +593,10 @@ final class Sender implements Runnable {
             for (OutboundBatch batch : queue.flight().all()) {
                 boolean unknown = queue.flight().isInFlight(batch) || batch.maybeWritten();
                 queue.flight().remove(batch);
-                ends.failed(batch, unknown ? closedMeanwhile(queue, fault) : fault, false);
+                ends.failed(batch, unknown ? closedMeanwhile(queue, fault) : fault);
             }
             for (OutboundBatch batch = queue.take(); batch != null; batch = queue.take()) {
-                ends.failed(batch, fault, true);
+                ends.failed(batch, fault);
             }
         });
     }
@@ -562,7 +610,7 @@ final class Sender implements Runnable {
         if (fault != null) {
             queue.close();
             for (OutboundBatch batch = queue.take(); batch != null; batch = queue.take()) {
-                ends.failed(batch, fault, true);
+                ends.failed(batch, fault);
             }
         }
     }

@@ -82,6 +82,8 @@ final class SenderMailbox {
                 || (appetite == Appetite.FULL_BATCHES && fullSinceLook);
         fullSinceLook = false;
         if (!work) {
+            // A callback may have left an interrupt behind, which would end every sleep at once.
+            Thread.interrupted();
             LockSupport.parkNanos(this, maxNanos);
         }
         sleeping = Appetite.AWAKE;

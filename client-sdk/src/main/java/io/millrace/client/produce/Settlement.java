@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Receives the result of each batch, once. It is called on a thread of the producer, or on the thread that closes it.
  * The first {@code count} entries of the arrays are the records, in the order of their sends. The arrays are reused
- * after the call. Exceptions are logged and have no other effect.
+ * after the call. The methods must not throw.
  */
 public interface Settlement {
 

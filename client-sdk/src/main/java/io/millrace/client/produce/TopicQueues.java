@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The queues of a topic's partitions. It also selects the partition of records without a key. One partition receives
- * all of them until its batch is sent or full; the least loaded of a few candidates is next. Thread safe.
+ * all of them until its batch is sent or full, or it stalls; the least loaded of a few candidates is next. Thread safe.
  */
 final class TopicQueues {
     /** How many partitions are compared for each selection. */
@@ -21,9 +21,14 @@ final class TopicQueues {
     /** Replaced as a whole with the lock held; read without it. */
     private volatile @Nullable PartitionQueue[] queues = {};
 
-    private volatile int chosen;
+    private volatile Choice chosen;
 
-    TopicQueues(String topic, BatchSource batches, EarlyRecords early) {
+    /** A partition, and its {@link PartitionQueue#turn} when it was selected. */
+    private record Choice(int partition, int turn) {}
+
+    /** @param start not negative; it differs between producers, so that they do not all begin with one partition */
+    TopicQueues(String topic, BatchSource batches, EarlyRecords early, int start) {
+        this.chosen = new Choice(start, -1);
         this.topic = topic;
         this.batches = batches;
         this.early = early;
@@ -60,9 +65,10 @@ final class TopicQueues {
 
     int chooseWithoutKey(int partitionCount) {
         @Nullable PartitionQueue[] present = queues;
-        int last = chosen;
+        Choice choice = chosen;
+        int last = choice.partition();
         PartitionQueue queue = last < present.length ? present[last] : null;
-        if (queue != null && last < partitionCount && queue.hasOpenBatch()) {
+        if (queue != null && last < partitionCount && queue.turn() == choice.turn()) {
             return last;
         }
         int best = 0;
@@ -76,7 +82,7 @@ final class TopicQueues {
                 bestLoad = load;
             }
         }
-        chosen = best;
+        chosen = new Choice(best, queue(best).turn());
         return best;
     }
 

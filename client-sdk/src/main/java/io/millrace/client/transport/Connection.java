@@ -80,11 +80,30 @@ public final class Connection {
     private final ManagedChannel managed;
     private final Channel channel;
     private final Login login;
+    private final Renewal renewal;
+    private final Credentials credentials;
 
     /** The token that the streams of this connection have. */
     private volatile String renewed;
 
-    Connection(BrokerAddress address, ManagedChannel managed, ConnectionSettings settings, Login login) {
+    /** The credentials of the client. */
+    interface Credentials {
+        /** Returns a number that changes with them. */
+        int version();
+
+        /** Reads them again, and returns their version. */
+        int renew();
+    }
+
+    Connection(
+            BrokerAddress address,
+            ManagedChannel managed,
+            ConnectionSettings settings,
+            Login login,
+            Renewal renewal,
+            Credentials credentials) {
+        this.renewal = renewal;
+        this.credentials = credentials;
         this.login = login;
         this.renewed = login.token();
         this.address = address;
@@ -127,6 +146,20 @@ public final class Connection {
         });
     }
 
+    /** Makes further calls use a new connection. Open streams continue until the broker ends them. */
+    void reconnect() {
+        managed.enterIdle();
+    }
+
+    void accepted() {
+        renewal.accepted();
+    }
+
+    /** Returns a retriable fault in place of a refusal of credentials that may be renewed soon. */
+    Fault unlessRenewing(Fault fault) {
+        return renewal.unlessRenewing(fault);
+    }
+
     public BrokerAddress address() {
         return address;
     }
@@ -137,14 +170,28 @@ public final class Connection {
      * @throws FaultException if the call has failed; an interrupt causes CANCELLED, and the thread stays interrupted
      */
     public <Q, R> R call(Unary<Q, R> unary, Q request, long timeoutNanos) {
-        connectNow();
         Deadline deadline = Deadline.after(Math.max(1, timeoutNanos), TimeUnit.NANOSECONDS);
+        int used = credentials.version();
+        try {
+            return call(unary, request, deadline);
+        } catch (FaultException e) {
+            if (e.fault().code() != ErrorCode.UNAUTHENTICATED || credentials.renew() == used) {
+                throw e;
+            }
+            return call(unary, request, deadline);
+        }
+    }
+
+    private <Q, R> R call(Unary<Q, R> unary, Q request, Deadline deadline) {
+        connectNow();
         if (unary.whenUnknown() == Effect.UNKNOWN) {
             awaitConnected(deadline);
         }
         try {
-            return ClientCalls.blockingUnaryCall(
+            R response = ClientCalls.blockingUnaryCall(
                     channel, unary.method(), CallOptions.DEFAULT.withDeadline(deadline), request);
+            accepted();
+            return response;
         } catch (StatusRuntimeException e) {
             Fault fault = StatusTranslator.of(notOurs(e.getStatus()), e.getTrailers(), resource(), unary.whenUnknown());
             throw new FaultException(fault, e);
@@ -207,7 +254,7 @@ public final class Connection {
                 && (fault.code() == ErrorCode.SHARD_UNAVAILABLE || fault.code() == ErrorCode.DEADLINE_EXCEEDED);
     }
 
-    private String resource() {
+    String resource() {
         return "broker/" + address;
     }
 
@@ -218,7 +265,7 @@ public final class Connection {
     public TalkStream<ProduceRequest, ProduceResponse> openProduce(TalkStream.Listener<ProduceResponse> listener) {
         connectNow();
         return new TalkStream<>(
-                address,
+                this,
                 channel.newCall(ProduceServiceGrpc.getProduceMethod(), CallOptions.DEFAULT),
                 Effect.UNKNOWN,
                 listener);
@@ -237,7 +284,7 @@ public final class Connection {
         MethodDescriptor<FetchRequest, FetchResponse> method = usual.toBuilder()
                 .setResponseMarshaller(new OneCopy<>(usual.getResponseMarshaller(), FetchResponse.parser(), arrays))
                 .build();
-        return new TalkStream<>(address, channel.newCall(method, CallOptions.DEFAULT), listener);
+        return new TalkStream<>(this, channel.newCall(method, CallOptions.DEFAULT), Effect.NOT_WRITTEN, listener);
     }
 
     /**
@@ -247,7 +294,10 @@ public final class Connection {
     public TalkStream<JoinRequest, JoinResponse> openJoin(TalkStream.Listener<JoinResponse> listener) {
         connectNow();
         return new TalkStream<>(
-                address, channel.newCall(GroupServiceGrpc.getJoinMethod(), CallOptions.DEFAULT), listener);
+                this,
+                channel.newCall(GroupServiceGrpc.getJoinMethod(), CallOptions.DEFAULT),
+                Effect.NOT_WRITTEN,
+                listener);
     }
 
     /**
@@ -263,7 +313,10 @@ public final class Connection {
         forwardTo.ifPresent(broker -> headers.put(BROKER, Integer.toString(broker)));
         Channel routed = ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(headers));
         return new TalkStream<>(
-                address, routed.newCall(QueueServiceGrpc.getWorkMethod(), CallOptions.DEFAULT), listener);
+                this,
+                routed.newCall(QueueServiceGrpc.getWorkMethod(), CallOptions.DEFAULT),
+                Effect.NOT_WRITTEN,
+                listener);
     }
 
     /** Skips gRPC's own backoff, which increases to minutes: the caller has waited for its own backoff already. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param token returns the newest token, which proves the client's user; empty: the client has no login
  * @param tls null: the connections are not encrypted
  * @param namespace of all calls; empty: the brokers choose it
- *
+ * @param renewalWait how long streams wait for new credentials after the present ones have expired
  */
 public record ConnectionSettings(
         String userAgent,
@@ -20,7 +20,8 @@ public record ConnectionSettings(
         boolean forward,
         Supplier<String> token,
         @Nullable TlsFiles tls,
-        String namespace) {
+        String namespace,
+        Duration renewalWait) {
     /** Returns the name of the application only: the token is a secret. */
     @Override
     public String toString() {

@@ -5,6 +5,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
@@ -12,9 +13,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongSupplier;
 import jdk.jfr.FlightRecorder;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Has one connection per broker, created on first use; the number of brokers limits their number. Thread safe. */
 public final class Connections implements AutoCloseable {
@@ -48,13 +54,24 @@ public final class Connections implements AutoCloseable {
         BUFFERS = new PooledByteBufAllocator(true, 0, 1, 8 << 10, 11, 256, 64, false);
     }
 
+    /** A connection is replaced at most this often, because the old address may stay in a DNS cache for a while. */
+    private static final long REPLACE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
+
     private final ConnectionSettings settings;
+    private final LongSupplier nanos = System::nanoTime;
+    private final AtomicBoolean wasAccepted = new AtomicBoolean();
+    private final RenewedFiles credentials = new RenewedFiles();
     private final @Nullable TlsContext tls;
     private final Login login;
     private final ReentrantLock lock = new ReentrantLock();
 
     @GuardedBy("lock")
     private final Map<BrokerAddress, Connection> open = new HashMap<>();
+
+    @GuardedBy("lock")
+    private final Map<BrokerAddress, Long> replacedNanos = new HashMap<>();
 
     @GuardedBy("lock")
     private boolean closed;
@@ -103,23 +120,89 @@ public final class Connections implements AutoCloseable {
             if (closed) {
                 throw Faults.failed(ErrorCode.CANCELLED, "", "the client is closed");
             }
-            return open.computeIfAbsent(address, each -> new Connection(each, dial(each), settings, login));
+            return open.computeIfAbsent(
+                    address,
+                    each -> new Connection(
+                            each,
+                            dial(each),
+                            settings,
+                            login,
+                            new Renewal(wasAccepted, settings.renewalWait().toNanos(), nanos),
+                            credentials));
         } finally {
             lock.unlock();
         }
     }
 
-    /** Reads the token again. Open streams continue with a new one, so no group or worker loses its partitions. */
-    public void renewLogin() {
-        login.refresh();
-        List<Connection> all;
+    /**
+     * Closes a connection that leads to another broker than its address does now. Its calls fail as after a network
+     * error, and the next one resolves the host name again.
+     */
+    public void replace(BrokerAddress address) {
+        Connection wrong;
         lock.lock();
         try {
-            all = List.copyOf(open.values());
+            long now = nanos.getAsLong();
+            Long last = replacedNanos.get(address);
+            wrong = last != null && now - last < REPLACE_NANOS ? null : open.remove(address);
+            if (wrong == null) {
+                return;
+            }
+            replacedNanos.put(address, now);
         } finally {
             lock.unlock();
         }
-        all.forEach(Connection::renewLogin);
+        LOG.info("The connection to {} leads to another broker; connecting again", address);
+        wrong.close();
+    }
+
+    /** As {@link Connection#unlessRenewing}, for the fault of one part of a request. */
+    public Fault unlessRenewing(BrokerAddress address, Fault fault) {
+        if (fault.code() != ErrorCode.UNAUTHENTICATED) {
+            return fault;
+        }
+        return all().stream()
+                .filter(each -> each.address().equals(address))
+                .findAny()
+                .map(each -> each.unlessRenewing(fault))
+                .orElse(fault);
+    }
+
+    /**
+     * Reads the token and the TLS files again. Open streams continue with a new token, so no group or worker loses its
+     * partitions. A new certificate needs new connections.
+     */
+    public void renewCredentials() {
+        var unused = credentials.renew();
+    }
+
+    private final class RenewedFiles implements Connection.Credentials {
+        private final AtomicInteger version = new AtomicInteger();
+
+        @Override
+        public int version() {
+            return version.get();
+        }
+
+        @Override
+        public synchronized int renew() {
+            boolean hasNewToken = login.refresh();
+            boolean hasNewTls = tls != null && tls.refresh();
+            all().forEach(Connection::renewLogin);
+            if (hasNewTls) {
+                all().forEach(Connection::reconnect);
+            }
+            return hasNewToken || hasNewTls ? version.incrementAndGet() : version.get();
+        }
+    }
+
+    private List<Connection> all() {
+        lock.lock();
+        try {
+            return List.copyOf(open.values());
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** Closes all connections immediately. */

@@ -46,16 +46,18 @@ final class Login implements ClientInterceptor {
         return token;
     }
 
-    /** Reads the token again. If that fails, the earlier one stays in use. */
-    void refresh() {
+    /** Reads the token again, and returns whether it has changed. If that fails, the earlier one stays in use. */
+    boolean refresh() {
+        String before = token;
         try {
             String next = source.get();
             if (!next.isEmpty()) {
                 token = next;
             }
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
             LOG.warn("Failed to reload the token; continuing with the previous one: {}", e.toString());
         }
+        return !token.equals(before);
     }
 
     @Override

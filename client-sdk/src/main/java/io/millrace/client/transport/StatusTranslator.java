@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.util.HexFormat;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,9 @@ public final class StatusTranslator {
 
     /** The reason that a secured broker gives to clients without TLS. */
     private static final String TLS_ONLY = "this port accepts only TLS";
+
+    /** How gRPC describes a response that is not gRPC. */
+    private static final Pattern HTTP_STATUS = Pattern.compile("HTTP status code (\\d+)");
 
     private StatusTranslator() {}
 
@@ -99,6 +104,12 @@ public final class StatusTranslator {
     private static String message(Status status) {
         if (isCausedBy(status, SSLException.class)) {
             return "the TLS connection failed: " + firstCause(status.getCause());
+        }
+        Matcher http = HTTP_STATUS.matcher(String.valueOf(status.getDescription()));
+        if (http.lookingAt()) {
+            // The rest of the description has the proxy's headers and its HTML page.
+            return "a proxy or another HTTP server responded with status " + http.group(1)
+                    + "; a proxy must pass gRPC streams without a limit on their size or duration";
         }
         StringBuilder text = new StringBuilder();
         if (status.getDescription() != null) {

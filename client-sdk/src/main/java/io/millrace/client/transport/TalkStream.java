@@ -33,18 +33,15 @@ public final class TalkStream<Q, R> {
         void onClosed(Fault why);
     }
 
-    TalkStream(BrokerAddress address, ClientCall<Q, R> call, Listener<R> listener) {
-        this(address, call, Effect.NOT_WRITTEN, listener);
-    }
-
     /** @param pending the effect that requests without a response may have had when the stream closes */
-    TalkStream(BrokerAddress address, ClientCall<Q, R> call, Effect pending, Listener<R> listener) {
+    TalkStream(Connection connection, ClientCall<Q, R> call, Effect pending, Listener<R> listener) {
         this.call = call;
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
                     public void onMessage(R message) {
                         call.request(1);
+                        connection.accepted();
                         listener.onMessage(message);
                     }
 
@@ -55,7 +52,8 @@ public final class TalkStream<Q, R> {
 
                     @Override
                     public void onClose(Status status, Metadata trailers) {
-                        listener.onClosed(StatusTranslator.of(status, trailers, "broker/" + address, pending));
+                        listener.onClosed(connection.unlessRenewing(
+                                StatusTranslator.of(status, trailers, connection.resource(), pending)));
                     }
                 },
                 new Metadata());

@@ -30,6 +30,11 @@ final class TlsContext {
 
     private volatile Version version;
 
+    /** The context that the last {@link #refresh} found. */
+    private volatile SslContext announced;
+
+    private volatile String lastFailure = "";
+
     /** @throws IllegalArgumentException if a file cannot be used: the message names it */
     TlsContext(TlsFiles files) {
         this.files = files;
@@ -38,6 +43,7 @@ final class TlsContext {
         } catch (IOException | GeneralSecurityException e) {
             throw new IllegalArgumentException("invalid TLS configuration: " + reason(e), e);
         }
+        this.announced = version.context();
         this.live = new LiveSslContext(this::newest);
     }
 
@@ -46,14 +52,25 @@ final class TlsContext {
         return files.serverName().isEmpty() ? channel : channel.overrideAuthority(files.serverName());
     }
 
+    /** Reads the files again, and returns whether they have changed since the last call. */
+    boolean refresh() {
+        SslContext before = announced;
+        announced = newest();
+        return !announced.equals(before);
+    }
+
     private SslContext newest() {
         Version known = version;
         try {
             Version next = read(known);
             version = next;
+            lastFailure = "";
             return next.context();
         } catch (IOException | GeneralSecurityException e) {
-            LOG.warn("Failed to reload the TLS files; continuing with the previous ones: {}", reason(e));
+            if (!reason(e).equals(lastFailure)) {
+                lastFailure = reason(e);
+                LOG.warn("Failed to reload the TLS files; continuing with the previous ones: {}", lastFailure);
+            }
             return known.context();
         }
     }

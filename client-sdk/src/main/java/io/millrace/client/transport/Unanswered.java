@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +62,10 @@ public final class Unanswered<R> {
 
     public int count() {
         return requests.size();
+    }
+
+    public long sum(ToLongFunction<R> measure) {
+        return requests.values().stream().mapToLong(measure).sum();
     }
 
     /** Returns the number of pending requests that match. */

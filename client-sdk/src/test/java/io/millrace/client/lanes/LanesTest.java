@@ -12,10 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -54,7 +55,8 @@ class LanesTest {
 
         Run(Random random) {
             this.random = random;
-            this.lanes = new Lanes<>(new Retries(3, new Backoff(10, 100)), random);
+            this.lanes = new Lanes<>(
+                    new Retries(random.nextInt(3, 7), new Backoff(10, 100), random.nextInt(2) * 500L), random);
             long offset = random.nextInt(5);
             for (int i = 0; i < RECORDS; i++) {
                 log.put(offset, random.nextInt(8));
@@ -71,8 +73,10 @@ class LanesTest {
             } else if (die < 55) {
                 start();
             } else if (die < 85) {
-                end(random.nextInt(3) == 0);
-            } else if (die < 90) {
+                end(random.nextBoolean());
+            } else if (die < 87) {
+                lanes.spillStuck(Set.of(track), now + TimeUnit.SECONDS.toNanos(1));
+            } else if (die < 91) {
                 now += random.nextInt(60);
             } else if (die < 97) {
                 resume(random.nextInt(4) == 0);
@@ -133,7 +137,7 @@ class LanesTest {
                 lanes.finished(item);
                 finished.add(item.record());
             } else if (!lanes.failed(item, random.nextInt(5) == 0, now)) {
-                lanes.park(item, new Poison(item.failures(), "no", Instant.EPOCH));
+                lanes.park(item, new Poison(item.failures(), "no", Instant.EPOCH), now);
             }
         }
 
@@ -141,12 +145,13 @@ class LanesTest {
             List<ParkedLane> parked = lanes.parked(track);
             if (!parked.isEmpty()) {
                 ParkedLane any = parked.get(random.nextInt(parked.size()));
-                OptionalLong from = lanes.resume(track, any.offset(), skip);
-                readAt = Math.min(readAt, from.orElse(readAt));
+                lanes.resume(track, any.offset(), skip);
                 if (skip) {
                     finished.add(any.offset());
                 }
             }
+            lanes.resumeDue(track, now);
+            readAt = lanes.nextWanted(track);
         }
 
         /** Another goes on from what was committed; what was finished beyond the text's end is done again. */
@@ -162,7 +167,7 @@ class LanesTest {
             }
             running.clear();
             assertThat(lanes.isQuiet(track)).isTrue();
-            assertThat(lanes.heldRecords()).isZero();
+            assertThat(lanes.held().records()).isZero();
             Progress progress = lanes.progress(track);
             Progress known = Progress.parse(progress.position(), progress.text(random.nextBoolean() ? 4096 : 12));
             track = lanes.open(known);
@@ -212,7 +217,7 @@ class LanesTest {
                 checkPosition();
             }
             assertThat(lanes.progress(track)).isEqualTo(Progress.at(logEnd));
-            assertThat(lanes.heldRecords()).isZero();
+            assertThat(lanes.held().records()).isZero();
         }
     }
 
@@ -225,19 +230,98 @@ class LanesTest {
         lanes.take(track, 12, new byte[] {2}, "good", 1);
         Item<String> bad = Objects.requireNonNull(lanes.next(0));
         assertThat(lanes.failed(bad, false, 0)).isFalse();
-        lanes.park(bad, new Poison(1, "no", Instant.EPOCH));
+        lanes.park(bad, new Poison(1, "no", Instant.EPOCH), 0);
         Item<String> good = Objects.requireNonNull(lanes.next(0));
         assertThat(good.record()).isEqualTo("good");
         lanes.finished(good);
         lanes.take(track, 13, new byte[] {1}, "behind as well", 1);
 
         assertThat(lanes.next(0)).isNull();
-        assertThat(lanes.progress(track)).isEqualTo(new Progress(10, 14, List.of(10L, 11L, 13L)));
+        assertThat(lanes.progress(track)).isEqualTo(new Progress(10, 14, List.of(10L, 11L, 13L), Map.of()));
         assertThat(lanes.parked(track)).singleElement().satisfies(lane -> {
             assertThat(lane.offset()).isEqualTo(10);
             assertThat(lane.waiting()).isEqualTo(2);
         });
-        assertThat(lanes.heldRecords()).isZero();
-        assertThat(lanes.resume(track, 10, true)).hasValue(11);
+        assertThat(lanes.held().records()).isZero();
+        lanes.resume(track, 10, true);
+        assertThat(lanes.nextWanted(track)).isEqualTo(11);
+    }
+
+    /** Reads up to an offset of a log with 20 keys in turn, and returns what was finished. Key 0 fails while it is bad. */
+    private static List<Long> handle(Lanes<Long> lanes, Track<Long> track, long to, boolean isBad) {
+        List<Long> finished = new ArrayList<>();
+        for (long offset = lanes.nextWanted(track); offset < to; offset++) {
+            lanes.take(track, offset, new byte[] {(byte) (offset % 20)}, offset, 1);
+            for (Item<Long> item = lanes.next(0); item != null; item = lanes.next(0)) {
+                if (isBad && item.record() % 20 == 0) {
+                    lanes.failed(item, true, 0);
+                    lanes.park(item, new Poison(1, "no", Instant.EPOCH), 0);
+                } else {
+                    lanes.finished(item);
+                    finished.add(item.record());
+                }
+            }
+        }
+        return finished;
+    }
+
+    private static Track<Long> restart(Lanes<Long> lanes, Track<Long> track) {
+        Progress progress = lanes.progress(track);
+        return lanes.open(Progress.parse(progress.position(), progress.text(Progress.MAX_CHARS)));
+    }
+
+    @Test
+    void restartsWithAParkedKeyRepeatNoRecordOfOtherKeys() {
+        Lanes<Long> lanes = new Lanes<>(new Retries(1, new Backoff(1, 1)), new Random(1));
+        Track<Long> track = lanes.open(Progress.at(0));
+        assertThat(handle(lanes, track, 100_000, true)).hasSize(95_000);
+
+        track = restart(lanes, track);
+        assertThat(handle(lanes, track, 50_000, true))
+                .as("while the key still fails")
+                .isEmpty();
+        track = restart(lanes, track);
+        List<Long> repaired = handle(lanes, track, 30_000, false);
+        track = restart(lanes, track);
+        repaired.addAll(handle(lanes, track, 100_000, false));
+
+        assertThat(repaired)
+                .isEqualTo(LongStream.range(0, 5_000)
+                        .map(each -> 20 * each)
+                        .boxed()
+                        .toList());
+        assertThat(lanes.progress(track)).isEqualTo(Progress.at(100_000));
+    }
+
+    @Test
+    void aTimedRetryReadsNothingAgainUntilItSucceeds() {
+        Lanes<Long> lanes = new Lanes<>(new Retries(1, new Backoff(1, 1), 100), new Random(1));
+        Track<Long> track = lanes.open(Progress.at(0));
+        assertThat(handle(lanes, track, 1_000, true)).hasSize(950);
+
+        assertThat(lanes.resumeDue(track, 100)).isFalse();
+        assertThat(lanes.nextWanted(track)).isEqualTo(1_000);
+        Item<Long> poison = Objects.requireNonNull(lanes.next(100));
+        assertThat(poison.record()).isZero();
+        assertThat(poison.failures()).isZero();
+
+        lanes.finished(poison);
+        assertThat(lanes.resumeDue(track, 100)).isTrue();
+        assertThat(handle(lanes, track, 1_000, false)).hasSize(49).isSorted();
+        assertThat(lanes.progress(track)).isEqualTo(Progress.at(1_000));
+    }
+
+    @Test
+    void startsNoRecordAfterTheOwnershipHasRunOut() {
+        Lanes<String> lanes = new Lanes<>(new Retries(1, new Backoff(1, 1)), new Random(1));
+        Track<String> track = lanes.open(Progress.at(0));
+        lanes.ownedUntil(track, 100);
+        lanes.take(track, 0, null, "first", 1);
+        lanes.take(track, 1, null, "second", 1);
+
+        assertThat(lanes.next(99)).isNotNull();
+        assertThat(lanes.next(100)).isNull();
+        lanes.ownedUntil(track, 200);
+        assertThat(lanes.next(100)).extracting(Item::record).isEqualTo("second");
     }
 }

@@ -3,7 +3,9 @@ package io.millrace.client.lanes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.testing.Seeds;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -22,7 +24,7 @@ class ProgressTest {
             last += random.nextInt(3) > 0 ? 1 : random.nextLong(1, 10_000);
             unfinished.add(last);
         }
-        Progress progress = Progress.of(position, last + 1 + random.nextInt(3), unfinished);
+        Progress progress = Progress.of(last + 1 + random.nextInt(3), unfinished, Map.of());
         assertThat(Progress.parse(position, progress.text(4096))).isEqualTo(progress);
 
         int maxChars = random.nextInt(5, 60);
@@ -34,9 +36,29 @@ class ProgressTest {
                 .isEqualTo(unfinished.stream().filter(each -> each < less.end()).toList());
     }
 
+    @Seeds(300)
+    void keysComeBackFromTheirTextOrSayLess(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        long position = random.nextLong(1L << 40);
+        TreeSet<Long> unfinished = new TreeSet<>();
+        Map<Integer, Long> keys = new HashMap<>(Map.of(random.nextInt(), position));
+        for (int i = random.nextInt(200); i > 0; i--) {
+            unfinished.add(position + random.nextInt(100_000));
+            keys.put(random.nextInt(), position + random.nextInt(100_000));
+        }
+        Progress progress = Progress.of(position + 100_000, unfinished, keys);
+        assertThat(Progress.parse(position, progress.text(4096))).isEqualTo(progress);
+
+        int maxChars = random.nextInt(5, 200);
+        assertThat(progress.text(maxChars).length()).isLessThanOrEqualTo(maxChars);
+        Progress less = Progress.parse(position, progress.text(maxChars));
+        keys.values().removeIf(from -> from >= less.end());
+        assertThat(less).isEqualTo(Progress.of(less.end(), unfinished.headSet(less.end()), keys));
+    }
+
     @Test
     void countsNoOffsetBeyondTheLogEndAsFinished() {
-        Progress progress = Progress.of(7, 12, List.of(7L, 9L));
+        Progress progress = Progress.of(12, List.of(7L, 9L), Map.of());
 
         assertThat(progress.within(12)).isEqualTo(progress);
         assertThat(progress.within(11)).isEqualTo(Progress.at(7));
@@ -49,7 +71,19 @@ class ProgressTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"mine", "done:", "done:!!", "done:gICAgICAgICAgICA", "done:gA", "done:////////fwE"})
+    @ValueSource(
+            strings = {
+                "mine",
+                "done:",
+                "done:!!",
+                "done:gICAgICAgICAgICA",
+                "done:gA",
+                "keys:",
+                "keys:AQ",
+                "keys:AQE",
+                "keys:AQg",
+                "done:////////fwE"
+            })
     void takesForeignTextForNothing(String text) {
         assertThat(Progress.parse(7, text)).isEqualTo(Progress.at(7));
     }

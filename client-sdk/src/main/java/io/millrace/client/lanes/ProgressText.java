@@ -1,0 +1,182 @@
+package io.millrace.client.lanes;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link Progress} in the metadata of a commit: a prefix, and varints in Base64. A client that does not know the prefix
+ * handles all records from the position on.
+ *
+ * <ul>
+ * <li>{@code done:} has the lengths of runs from the position on, alternately of unfinished and finished offsets.
+ * <li>{@code keys:} has the distance from the position to the end, and then entries in offset order. An entry is twice its
+ * distance from the previous one, plus 1 if the hash of a key follows in four bytes.
+ * </ul>
+ *
+ * @param end the end of the progress that the text describes
+ */
+record ProgressText(String text, long end) {
+    private static final String RUNS = "done:";
+    private static final String ENTRIES = "keys:";
+    private static final int MAX_VARINT_BYTES = 9;
+
+    /** Maximum number of unfinished offsets. A text with more of them is damaged, or another application wrote it. */
+    private static final int MAX_UNFINISHED = 1 << 20;
+
+    private record Entry(long offset, @Nullable Integer hash) {}
+
+    static ProgressText of(Progress progress, int maxChars) {
+        int maxBytes = (maxChars - RUNS.length()) / 4 * 3;
+        return progress.keys().isEmpty() ? runs(progress, maxBytes) : entries(progress, maxBytes);
+    }
+
+    private static ProgressText runs(Progress progress, int maxBytes) {
+        ByteArrayOutputStream runs = new ByteArrayOutputStream();
+        ByteArrayOutputStream pair = new ByteArrayOutputStream();
+        Iterator<Long> rest = progress.unfinished().iterator();
+        long end = progress.end();
+        long from = rest.hasNext() ? rest.next() : end;
+        while (from < end) {
+            long to = from + 1;
+            long next = end;
+            while (rest.hasNext()) {
+                next = rest.next();
+                if (next != to) {
+                    break;
+                }
+                to++;
+                next = end;
+            }
+            pair.reset();
+            write(pair, to - from);
+            write(pair, next - to);
+            if (runs.size() + pair.size() > maxBytes) {
+                break;
+            }
+            runs.writeBytes(pair.toByteArray());
+            from = next;
+        }
+        return encoded(RUNS, runs, from);
+    }
+
+    private static ProgressText entries(Progress progress, int maxBytes) {
+        List<Entry> entries = new ArrayList<>();
+        progress.unfinished().stream().limit(maxBytes + 1).forEach(offset -> entries.add(new Entry(offset, null)));
+        progress.keys().forEach((hash, offset) -> entries.add(new Entry(offset, hash)));
+        entries.sort(Comparator.comparingLong(Entry::offset));
+        ByteArrayOutputStream body = new ByteArrayOutputStream();
+        ByteArrayOutputStream one = new ByteArrayOutputStream();
+        long end = progress.end();
+        long at = progress.position();
+        for (Entry entry : entries) {
+            one.reset();
+            write(one, 2 * (entry.offset() - at) + (entry.hash() == null ? 0 : 1));
+            if (entry.hash() != null) {
+                one.writeBytes(
+                        ByteBuffer.allocate(Integer.BYTES).putInt(entry.hash()).array());
+            }
+            if (MAX_VARINT_BYTES + body.size() + one.size() > maxBytes) {
+                end = entry.offset();
+                break;
+            }
+            body.writeBytes(one.toByteArray());
+            at = entry.offset();
+        }
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        if (end > progress.position()) {
+            write(all, end - progress.position());
+            all.writeBytes(body.toByteArray());
+        }
+        return encoded(ENTRIES, all, end);
+    }
+
+    private static ProgressText encoded(String prefix, ByteArrayOutputStream bytes, long end) {
+        return new ProgressText(
+                bytes.size() == 0
+                        ? ""
+                        : prefix + Base64.getEncoder().withoutPadding().encodeToString(bytes.toByteArray()),
+                end);
+    }
+
+    /** Throws {@link IllegalArgumentException} or {@link ArithmeticException} if the text is damaged. */
+    static Progress parse(long position, String text) {
+        if (!text.startsWith(RUNS) && !text.startsWith(ENTRIES)) {
+            return Progress.at(position);
+        }
+        ByteBuffer bytes = ByteBuffer.wrap(Base64.getDecoder().decode(text.substring(RUNS.length())));
+        return text.startsWith(RUNS) ? parseRuns(position, bytes) : parseEntries(position, bytes);
+    }
+
+    private static Progress parseRuns(long position, ByteBuffer bytes) {
+        List<Long> unfinished = new ArrayList<>();
+        long at = position;
+        while (bytes.hasRemaining()) {
+            long open = read(bytes);
+            long done = read(bytes);
+            require(open <= MAX_UNFINISHED - unfinished.size());
+            for (long each = at; each < at + open; each++) {
+                unfinished.add(each);
+            }
+            at = Math.addExact(at + open, done);
+        }
+        return new Progress(position, at, unfinished, Map.of());
+    }
+
+    private static Progress parseEntries(long position, ByteBuffer bytes) {
+        List<Long> unfinished = new ArrayList<>();
+        Map<Integer, Long> keys = new HashMap<>();
+        long end = Math.addExact(position, read(bytes));
+        long at = position;
+        while (bytes.hasRemaining()) {
+            long entry = read(bytes);
+            at = Math.addExact(at, entry / 2);
+            boolean hasHash = entry % 2 == 1;
+            require(at <= end && (!hasHash || bytes.remaining() >= Integer.BYTES));
+            Integer hash = hasHash ? bytes.getInt() : null;
+            if (at < end && hash != null) {
+                keys.putIfAbsent(hash, at);
+            } else if (at < end) {
+                unfinished.add(at);
+            }
+        }
+        Progress progress = Progress.of(end, unfinished, keys);
+        require(progress.position() == position);
+        return progress;
+    }
+
+    /** Writes seven bits per byte, the lowest ones first; the highest bit of a byte says that more follow. */
+    private static void write(ByteArrayOutputStream out, long value) {
+        long rest = value;
+        while (rest > 0x7f) {
+            out.write((int) (rest & 0x7f) | 0x80);
+            rest >>>= 7;
+        }
+        out.write((int) rest);
+    }
+
+    private static long read(ByteBuffer bytes) {
+        long value = 0;
+        for (int i = 0; ; i++) {
+            require(i < MAX_VARINT_BYTES && bytes.hasRemaining());
+            byte each = bytes.get();
+            value |= (long) (each & 0x7f) << (7 * i);
+            if (each >= 0) {
+                return value;
+            }
+        }
+    }
+
+    private static void require(boolean isValid) {
+        if (!isValid) {
+            throw new IllegalArgumentException("the text is not a progress");
+        }
+    }
+}
