@@ -16,6 +16,7 @@
     <spring-boot-3.version>3.5.16</spring-boot-3.version>
     <spring-3.version>6.2.19</spring-3.version>
     <jackson-3.version>3.1.9</jackson-3.version>
+    <reactor.version>3.9.1</reactor.version>
     <test.forks>1</test.forks>
   </properties>
 
@@ -46,6 +47,11 @@
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.reactivestreams</groupId>
+      <artifactId>reactive-streams</artifactId>
       <scope>provided</scope>
     </dependency>
     <!-- Where Spring Boot 4 has its health, and the Jackson that it brings. -->
@@ -88,6 +94,12 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-test</artifactId>
       <version>${spring-boot-3.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.projectreactor</groupId>
+      <artifactId>reactor-core</artifactId>
+      <version>${reactor.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

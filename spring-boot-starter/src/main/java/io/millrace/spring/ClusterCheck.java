@@ -18,15 +18,18 @@ import org.jspecify.annotations.Nullable;
 final class ClusterCheck implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-    private final ClientConfig config;
+    private final Supplier<ClientConfig> config;
     private final Supplier<Map<String, String>> failures;
     private @Nullable MillraceClient client;
 
     record Result(boolean isUp, Map<String, Object> details) {}
 
-    /** @param failures returns why handlers have ended, by handler name */
-    ClusterCheck(ClientConfig config, Supplier<Map<String, String>> failures) {
-        this.config = config.toBuilder().requestTimeout(TIMEOUT).build();
+    /**
+     * @param config returns the configuration of the application's client
+     * @param failures returns why handlers have ended, by handler name
+     */
+    ClusterCheck(Supplier<ClientConfig> config, Supplier<Map<String, String>> failures) {
+        this.config = config;
         this.failures = failures;
     }
 
@@ -45,7 +48,8 @@ final class ClusterCheck implements AutoCloseable {
 
     private synchronized MillraceClient client() {
         if (client == null) {
-            client = Millrace.connect(config);
+            client = Millrace.connect(
+                    config.get().toBuilder().requestTimeout(TIMEOUT).build());
         }
         return client;
     }

@@ -2,11 +2,14 @@ package io.millrace.spring;
 
 import io.millrace.client.MillraceClient;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -15,7 +18,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.MethodIntrospector;
@@ -67,14 +71,42 @@ final class HandlerContainer implements SmartLifecycle {
         Map<String, String> namesById = new HashMap<>();
         try {
             for (String name : beans.getBeanDefinitionNames()) {
-                Class<?> type = beans.getType(name, false);
-                if (type != null && beans.isSingleton(name)) {
+                Class<?> type = typeOf(name);
+                if (type != null) {
                     start(name, ClassUtils.getUserClass(type), namesById);
                 }
             }
+            keepAlive(List.copyOf(running.values()));
         } catch (RuntimeException e) {
             stop();
             throw e;
+        }
+    }
+
+    /** Returns the class of a bean behind any proxy; null: it is unknown. No bean is created for this. */
+    private @Nullable Class<?> typeOf(String name) {
+        Class<?> type = beans.getType(name, false);
+        return type != null && Proxy.isProxyClass(type)
+                ? Objects.requireNonNullElse(AutoProxyUtils.determineTargetClass(beans, name), type)
+                : type;
+    }
+
+    /** The client's threads are daemons. This one keeps an application without a web server running, as long as a handler does. */
+    private static void keepAlive(List<Running> handlers) {
+        Thread thread = new Thread(() -> handlers.forEach(HandlerContainer::awaitEnd), "millrace-handlers");
+        thread.setDaemon(false);
+        thread.start();
+    }
+
+    private static void awaitEnd(Running handler) {
+        try {
+            while (!handler.await(Duration.ofDays(1))) {
+                LOG.trace("A handler is still running");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (RuntimeException e) {
+            LOG.debug("A handler has failed; it has logged the cause", e);
         }
     }
 
@@ -82,11 +114,16 @@ final class HandlerContainer implements SmartLifecycle {
     private void start(String bean, Class<?> type, Map<String, String> namesById) {
         Map<Method, MillraceHandler> found = MethodIntrospector.selectMethods(
                 type, (Method method) -> AnnotatedElementUtils.findMergedAnnotation(method, MillraceHandler.class));
+        if (!found.isEmpty() && !beans.isSingleton(bean)) {
+            if (!ScopedProxyUtils.isScopedTarget(bean)) {
+                LOG.warn("The handlers of bean {} do not run, because it is not a singleton", bean);
+            }
+            return;
+        }
         found.forEach((method, annotation) -> {
             Object target = beans.getBean(bean);
             String name = bean + "." + nameOf(method, found.keySet());
-            HandlerMethod handler =
-                    new HandlerMethod(target, AopUtils.selectInvocableMethod(method, target.getClass()), json);
+            HandlerMethod handler = new HandlerMethod(target, type, method, json);
             HandlerStart start = new HandlerStart(name, annotation, beans::resolveEmbeddedValue);
             String other = start.transactionalId().isEmpty() ? null : namesById.put(start.transactionalId(), name);
             if (other != null) {

@@ -7,9 +7,17 @@ import io.millrace.client.QueueMessage;
 import io.millrace.client.Transaction;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.AsyncAnnotationAdvisor;
 import org.springframework.util.ReflectionUtils;
 
 /** Calls a handler method of the application with the parameters that it declares. Thread safe if the method is. */
@@ -21,12 +29,20 @@ final class HandlerMethod {
     private final @Nullable Codec<?> keys;
     private final Codec<?> values;
 
-    HandlerMethod(Object target, Method method, @Nullable JsonCodecs json) {
+    /**
+     * @param target the bean, which may be a proxy
+     * @param type the class of the bean behind any proxy
+     * @param declared the method of that class
+     */
+    HandlerMethod(Object target, Class<?> type, Method declared, @Nullable JsonCodecs json) {
+        refuseUnawaited(target, type, declared);
         this.target = target;
-        this.method = method;
-        Class<?>[] all = method.getParameterTypes();
+        this.method = AopUtils.selectInvocableMethod(declared, target.getClass());
+        Type[] all = Arrays.stream(declared.getGenericParameterTypes())
+                .map(each -> GenericTypeResolver.resolveType(each, type))
+                .toArray(Type[]::new);
         this.isTransactional = all.length > 0 && all[0] == Transaction.class;
-        Class<?>[] wanted = Arrays.copyOfRange(all, isTransactional ? 1 : 0, all.length);
+        Type[] wanted = Arrays.copyOfRange(all, isTransactional ? 1 : 0, all.length);
         if (wanted.length < 1 || wanted.length > 2) {
             throw new IllegalArgumentException(method + " must have either one parameter (value) or two (key, value)");
         }
@@ -36,7 +52,25 @@ final class HandlerMethod {
         ReflectionUtils.makeAccessible(method);
     }
 
-    private static Codec<?> codec(Class<?> type, @Nullable JsonCodecs json) {
+    /** Refuses a method that returns before its work is done, and has no result to wait for. */
+    private static void refuseUnawaited(Object target, Class<?> type, Method declared) {
+        boolean isAsync = AnnotatedElementUtils.hasAnnotation(declared, Async.class)
+                || AnnotatedElementUtils.hasAnnotation(type, Async.class);
+        boolean runsElsewhere = isAsync
+                && target instanceof Advised proxy
+                && Arrays.stream(proxy.getAdvisors()).anyMatch(AsyncAnnotationAdvisor.class::isInstance);
+        if (runsElsewhere && declared.getReturnType() == void.class) {
+            throw new IllegalArgumentException(
+                    declared + " is @Async and returns void, so its records would be committed"
+                            + " before they are processed: return a CompletableFuture, or remove @Async and set concurrency");
+        }
+        if (KotlinDetector.isSuspendingFunction(declared)) {
+            throw new IllegalArgumentException(declared
+                    + " is a suspending function, which a handler cannot be: use runBlocking, or return a future");
+        }
+    }
+
+    private static Codec<?> codec(Type type, @Nullable JsonCodecs json) {
         if (type == byte[].class) {
             return Codec.bytes();
         }
@@ -44,11 +78,11 @@ final class HandlerMethod {
             return Codec.utf8();
         }
         if (json == null) {
-            throw new IllegalArgumentException("Jackson is required to deserialize " + type.getName()
+            throw new IllegalArgumentException("Jackson is required to deserialize " + type.getTypeName()
                     + " from JSON: add spring-boot-starter-json, or declare the parameter as String, byte[],"
                     + " ConsumerRecord or QueueMessage");
         }
-        return json.of(type);
+        return json.ofType(type);
     }
 
     boolean isTransactional() {
@@ -66,22 +100,18 @@ final class HandlerMethod {
                 : keys == null
                         ? new @Nullable Object[] {decode(values, value, "value")}
                         : new @Nullable Object[] {decode(keys, key, "key"), decode(values, value, "value")};
+        Object result;
         try {
-            method.invoke(
+            result = method.invoke(
                     target,
                     transaction == null
                             ? arguments
                             : Stream.concat(Stream.of(transaction), Arrays.stream(arguments))
                                     .toArray());
         } catch (InvocationTargetException e) {
-            if (e.getCause() instanceof Exception cause) {
-                throw cause;
-            }
-            if (e.getCause() instanceof Error error) {
-                throw error;
-            }
-            throw e;
+            throw HandlerResults.causeOf(e);
         }
+        HandlerResults.await(result);
     }
 
     private static @Nullable Object decode(Codec<?> codec, byte @Nullable [] bytes, String part) {

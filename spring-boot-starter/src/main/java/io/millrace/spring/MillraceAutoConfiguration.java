@@ -1,5 +1,6 @@
 package io.millrace.spring;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.millrace.client.Codec;
@@ -8,6 +9,7 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.json.JsonCodec;
 import io.millrace.client.metrics.ClientMetrics;
+import java.lang.reflect.Type;
 import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -58,6 +60,12 @@ public class MillraceAutoConfiguration {
                 public <T> Codec<T> of(Class<T> type) {
                     return Codec.of(found::writeValueAsBytes, bytes -> found.readValue(bytes, type));
                 }
+
+                @Override
+                public Codec<?> ofType(Type type) {
+                    var reader = found.readerFor(found.constructType(type));
+                    return Codec.<Object>of(found::writeValueAsBytes, reader::readValue);
+                }
             };
         }
     }
@@ -75,6 +83,16 @@ public class MillraceAutoConfiguration {
                 @Override
                 public <T> Codec<T> of(Class<T> type) {
                     return JsonCodec.of(found, type);
+                }
+
+                @Override
+                public Codec<?> ofType(Type type) {
+                    return JsonCodec.of(found, new TypeReference<Object>() {
+                        @Override
+                        public Type getType() {
+                            return type;
+                        }
+                    });
                 }
             };
         }
@@ -132,8 +150,12 @@ public class MillraceAutoConfiguration {
 
     @Bean
     ClusterCheck millraceClusterCheck(
-            MillraceProperties properties, Environment environment, HandlerContainer handlers) {
+            MillraceProperties properties, ObjectProvider<MillraceClient> clients, HandlerContainer handlers) {
         return new ClusterCheck(
-                properties.clientConfig(environment.getProperty("spring.application.name", "")), handlers::failures);
+                () -> {
+                    MillraceClient client = clients.getIfUnique();
+                    return client == null ? properties.clientConfig("") : client.config();
+                },
+                handlers::failures);
     }
 }

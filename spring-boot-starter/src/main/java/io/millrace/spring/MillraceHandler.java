@@ -21,7 +21,8 @@ import java.lang.annotation.Target;
  * <p>The method takes either the value, or the key and the value. A {@code String} parameter is decoded as UTF-8,
  * {@code byte[]} receives the raw bytes, and any other type is deserialized from JSON. A single parameter of type
  * {@link io.millrace.client.ConsumerRecord} or {@link io.millrace.client.QueueMessage} receives the whole record or
- * message. Returning normally marks the record as processed; an exception causes a retry.
+ * message. Returning normally marks the record as processed; an exception causes a retry. If the method returns a future or
+ * a reactive type, such as a {@code Mono}, its completion decides instead.
  *
  * <p>All attributes support placeholders, such as {@code ${billing.topic}}.
  */

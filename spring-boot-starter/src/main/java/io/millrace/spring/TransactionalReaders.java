@@ -3,16 +3,22 @@ package io.millrace.spring;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.MillraceException;
+import io.millrace.client.TopicPartition;
+import io.millrace.client.Transaction;
 import io.millrace.client.Transactions;
 import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -20,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a transactional handler of topics. Each thread is a member of the group, and handles the records of one poll in
- * one transaction, which it repeats until it commits. All threads stop if one is fenced or cannot read on.
+ * one transaction, as many as it can within a few seconds. It repeats them until they are committed. All threads stop if one is fenced or cannot read on.
  * Thread safe.
  */
 final class TransactionalReaders implements HandlerContainer.Running {
@@ -29,6 +35,10 @@ final class TransactionalReaders implements HandlerContainer.Running {
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
 
+    /** No further record is started after this time, which is well within the timeout of the transaction. */
+    private static final long TRANSACTION_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private final LongSupplier nanos = System::nanoTime;
     private final String name;
     private final HandlerMethod handler;
     private final ExecutorService threads;
@@ -77,12 +87,10 @@ final class TransactionalReaders implements HandlerContainer.Running {
         try {
             producer.run(consumer, POLL, (transaction, records) -> {
                 hasRead.set(true);
-                for (ConsumerRecord record : records) {
-                    handler.call(transaction, record, record.key(), record.value());
-                }
+                handle(transaction, records, consumer);
             });
             return true;
-        } catch (Exception e) {
+        } catch (Exception | Error e) {
             if (e instanceof MillraceException known && isFatal(known.code(), hasRead.get())) {
                 LOG.error("Stopping handler {}: {}", name, e.getMessage());
                 fatal = known;
@@ -92,6 +100,19 @@ final class TransactionalReaders implements HandlerContainer.Running {
             }
             return false;
         }
+    }
+
+    /** Handles the first records, and leaves the others to the next poll. */
+    private void handle(Transaction transaction, List<ConsumerRecord> records, Consumer consumer) throws Exception {
+        long end = nanos.getAsLong() + TRANSACTION_NANOS;
+        Iterator<ConsumerRecord> rest = records.iterator();
+        do {
+            ConsumerRecord record = rest.next();
+            handler.call(transaction, record, record.key(), record.value());
+        } while (rest.hasNext() && nanos.getAsLong() - end < 0 && stopping.getCount() > 0);
+        Map<TopicPartition, Long> firsts = new HashMap<>();
+        rest.forEachRemaining(record -> firsts.putIfAbsent(record.topicPartition(), record.offset()));
+        firsts.forEach(consumer::seek);
     }
 
     /** A poll does not recover from a permanent error, such as lost records. */

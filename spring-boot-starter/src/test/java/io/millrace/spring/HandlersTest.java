@@ -1,0 +1,195 @@
+package io.millrace.spring;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.millrace.client.ConsumerRecord;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
+import io.millrace.client.Transaction;
+import io.millrace.testing.FullStage;
+import io.millrace.testkit.MillraceExtension;
+import io.millrace.testkit.Sandbox;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.EnableAsync;
+import reactor.core.publisher.Mono;
+
+/** Handlers of the forms that Spring applications have. Each of them must process a record before it is committed. */
+@Timeout(120)
+@ExtendWith(MillraceExtension.class)
+class HandlersTest {
+    private static final int RECORDS = 10;
+
+    private final AtomicInteger processed = new AtomicInteger();
+    private Sandbox millrace;
+    private ApplicationContextRunner application;
+
+    public record Item(String name) {}
+
+    static class Handler {
+        @Autowired
+        AtomicInteger processed = new AtomicInteger();
+    }
+
+    static class OfMono extends Handler {
+        @MillraceHandler(topics = "${in}", group = "${in}")
+        Mono<Integer> bill(String order) {
+            return Mono.fromSupplier(processed::incrementAndGet);
+        }
+    }
+
+    static class OfFailingFuture extends Handler {
+        private final Set<String> tried = ConcurrentHashMap.newKeySet();
+
+        @MillraceHandler(topics = "${in}", group = "${in}", settings = "backoff.millis=1")
+        CompletableFuture<Integer> bill(String key, String order) {
+            return CompletableFuture.supplyAsync(() -> {
+                if (tried.add(key)) {
+                    throw new IllegalStateException("the first attempt fails");
+                }
+                return processed.incrementAndGet();
+            });
+        }
+    }
+
+    public interface Billing {
+        void bill(String order);
+
+        void remind();
+    }
+
+    static class BehindAnInterfaceProxy extends Handler implements Billing {
+        @Override
+        @MillraceHandler(topics = "${in}", group = "${in}")
+        public void bill(String order) {
+            processed.incrementAndGet();
+        }
+
+        @Async
+        @Override
+        public void remind() {}
+    }
+
+    abstract static class OfAnyList<T> extends Handler {
+        @MillraceHandler(topics = "${in}", group = "${in}")
+        void bill(List<T> items) {
+            if (items.equals(List.of(new Item("tea")))) {
+                processed.incrementAndGet();
+            }
+        }
+    }
+
+    static class OfItems extends OfAnyList<Item> {}
+
+    static class AsyncWithoutResult {
+        @Async
+        @MillraceHandler(topics = "${in}", group = "${in}")
+        public void bill(String order) {}
+    }
+
+    static class SlowTransaction extends Handler {
+        @MillraceHandler(topics = "${in}", group = "${in}", transactionalId = "${in}")
+        void bill(Transaction transaction, ConsumerRecord order) throws InterruptedException {
+            Thread.sleep(700);
+            processed.incrementAndGet();
+        }
+    }
+
+    @EnableAsync
+    @Configuration(proxyBeanMethods = false)
+    static class WithAsync {}
+
+    @BeforeEach
+    void prepare(Sandbox sandbox) {
+        millrace = sandbox;
+        String topic = sandbox.topic("in");
+        try (Producer producer = sandbox.client().newProducer()) {
+            for (int i = 0; i < RECORDS; i++) {
+                byte[] order = "[{\"name\":\"tea\"}]".getBytes(UTF_8);
+                producer.send(ProducerRecord.of(topic, ("k" + i).getBytes(UTF_8), order), (stored, error) -> {});
+            }
+        }
+        application = new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(MillraceAutoConfiguration.class))
+                .withUserConfiguration(WithAsync.class)
+                .withBean(AtomicInteger.class, () -> processed)
+                .withPropertyValues("millrace.bootstrap=" + sandbox.bootstrap(), "in=" + topic);
+    }
+
+    private long committed() {
+        return millrace.client()
+                .positions()
+                .of(millrace.name("in"), millrace.name("in"))
+                .get(0)
+                .position();
+    }
+
+    private static boolean isKeptAlive() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .anyMatch(thread -> thread.getName().equals("millrace-handlers") && !thread.isDaemon());
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {OfMono.class, OfFailingFuture.class, BehindAnInterfaceProxy.class, OfItems.class})
+    void processesEveryRecordAndKeepsTheJvmAliveUntilItStops(Class<?> handler) {
+        application.withUserConfiguration(handler).run(context -> {
+            assertThat(context).hasNotFailed();
+            await().until(() -> processed.get() == RECORDS);
+            assertThat(isKeptAlive()).isTrue();
+        });
+
+        assertThat(committed()).isEqualTo(RECORDS);
+        await().until(() -> !isKeptAlive());
+    }
+
+    @Test
+    void refusesAHandlerThatReturnsBeforeItsWorkWithoutAResult() {
+        application
+                .withUserConfiguration(AsyncWithoutResult.class)
+                .run(context ->
+                        assertThat(context.getStartupFailure()).hasStackTraceContaining("return a CompletableFuture"));
+    }
+
+    @Test
+    void checksTheHealthOfTheApplicationsOwnClient() {
+        application
+                .withPropertyValues("millrace.bootstrap=not a valid address:x")
+                .withBean(MillraceClient.class, millrace::client, bean -> bean.setDestroyMethodName(""))
+                .run(context -> assertThat(
+                                context.getBean(ClusterCheck.class).run().isUp())
+                        .isTrue());
+    }
+
+    @Test
+    @FullStage
+    void aTransactionCommitsPartOfABacklogBeforeItsTimeout() {
+        application.withUserConfiguration(SlowTransaction.class).run(context -> {
+            Set<Long> commits = ConcurrentHashMap.newKeySet();
+            await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> {
+                commits.add(committed());
+                return commits.contains((long) RECORDS);
+            });
+            assertThat(commits).anyMatch(offset -> offset > 0 && offset < RECORDS);
+        });
+
+        assertThat(processed).hasValue(RECORDS);
+    }
+}
