@@ -2,14 +2,25 @@ package io.millrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.TestCertificates;
+import io.millrace.client.ClientConfig;
+import io.millrace.client.GroupPosition;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.NewTopic;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
+import io.millrace.client.Subscription;
+import io.millrace.client.TlsConfig;
 import io.millrace.testing.FullStage;
 import io.millrace.tls.Identity;
+import io.millrace.tls.Pem;
 import io.millrace.v1.AccessServiceGrpc;
 import io.millrace.v1.AlterUserRequest;
 import io.millrace.v1.CreateTokenRequest;
@@ -19,14 +30,20 @@ import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchServiceGrpc;
 import io.millrace.v1.LoginMethod;
 import io.millrace.v1.WhoAmIRequest;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Users that log in with a certificate. */
 @FullStage
@@ -134,6 +151,51 @@ final class CertificateLoginTest {
         }
         assertThat(refusal(old)).isEqualTo(Status.Code.UNAUTHENTICATED);
         assertThat(user(next)).isEqualTo("sales");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @Timeout(60)
+    void theJavaClientContinuesWithARenewedCertificate(boolean isInTime, @TempDir Path files) throws Exception {
+        String name = "renewed-" + isInTime;
+        secured.certifiedUser(name, true);
+        secured.admin().admin().createTopic(NewTopic.of(name, 1));
+        Identity next = secured.certificates.user(name, Instant.now().plusSeconds(2));
+        ClientConfig config = ClientConfig.builder()
+                .bootstrap("127.0.0.1:" + secured.broker.port("grpc"))
+                .tls(install(secured.certificates.user(name, Instant.now()), files))
+                .build();
+        BlockingQueue<Long> handled = new LinkedBlockingQueue<>();
+        try (MillraceClient client = Millrace.connect(config);
+                Subscription subscription =
+                        client.subscribe(name).group(name).handle(record -> handled.add(record.offset()))) {
+            Producer producer = client.newProducer();
+            producer.send(ProducerRecord.of(name, new byte[1])).join();
+            assertThat(handled.take()).isZero();
+
+            if (isInTime) {
+                install(next, files);
+            }
+            secured.access()
+                    .revokeCertificates(name, next.certificate().getNotBefore().toInstant());
+            if (!isInTime) {
+                assertThat(subscription.await(Duration.ofSeconds(2))).isFalse();
+                install(next, files);
+            }
+
+            producer.send(ProducerRecord.of(name, new byte[1])).join();
+            assertThat(handled.take()).isOne();
+            await().untilAsserted(() -> assertThat(client.positions().of(name, name))
+                    .extracting(GroupPosition::position)
+                    .containsExactly(2L));
+        }
+    }
+
+    private static TlsConfig install(Identity identity, Path folder) throws Exception {
+        return TlsConfig.of(secured.authorities())
+                .withCertificate(
+                        Files.writeString(folder.resolve("user.pem"), Pem.text(identity.certificate())),
+                        Files.writeString(folder.resolve("user.key"), Pem.text(identity.key())));
     }
 
     @Test

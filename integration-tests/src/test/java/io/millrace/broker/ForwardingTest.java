@@ -4,11 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
-import io.grpc.Metadata;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
@@ -88,19 +84,12 @@ final class ForwardingTest {
     @TempDir
     Path directory;
 
-    /** To this broker, which is to forward. */
-    private static Channel forwarded(TestBroker broker) {
-        Metadata headers = new Metadata();
-        headers.put(Metadata.Key.of("millrace-forward", Metadata.ASCII_STRING_MARSHALLER), "true");
-        return ClientInterceptors.intercept(broker.channel(), MetadataUtils.newAttachHeadersInterceptor(headers));
-    }
-
     private static TestCall<ProduceRequest, ProduceResponse> produce(TestBroker broker) {
-        return new TestCall<>(ProduceServiceGrpc.newStub(forwarded(broker))::produce);
+        return new TestCall<>(ProduceServiceGrpc.newStub(broker.forwardingChannel())::produce);
     }
 
     private static TestCall<FetchRequest, FetchResponse> fetch(TestBroker broker) {
-        return new TestCall<>(FetchServiceGrpc.newStub(forwarded(broker))::fetch);
+        return new TestCall<>(FetchServiceGrpc.newStub(broker.forwardingChannel())::fetch);
     }
 
     /** Its partitions have all three brokers as leaders. By partition. */
@@ -218,7 +207,7 @@ final class ForwardingTest {
                     .setPoint(StartPoint.newBuilder().setEnd(true)));
             claim.addParts(ClaimPart.newBuilder().setTopic("t").setPartition(partition));
         }
-        FetchServiceGrpc.FetchServiceBlockingStub reads = FetchServiceGrpc.newBlockingStub(forwarded(broker));
+        FetchServiceGrpc.FetchServiceBlockingStub reads = FetchServiceGrpc.newBlockingStub(broker.forwardingChannel());
         List<OffsetAnswer> offsets = served(
                 () -> reads.withDeadlineAfter(20, TimeUnit.SECONDS)
                         .listOffsets(queries.build())
@@ -229,7 +218,7 @@ final class ForwardingTest {
                 .allSatisfy(one -> assertThat(one.getOffset()).isEqualTo(3));
 
         PositionServiceGrpc.PositionServiceBlockingStub positions =
-                PositionServiceGrpc.newBlockingStub(forwarded(broker)).withDeadlineAfter(60, TimeUnit.SECONDS);
+                PositionServiceGrpc.newBlockingStub(broker.forwardingChannel()).withDeadlineAfter(60, TimeUnit.SECONDS);
         List<ClaimResult> claimed =
                 served(() -> positions.claim(claim.build()).getResultsList(), ClaimResult::hasError);
         assertThat(claimed)
@@ -280,14 +269,14 @@ final class ForwardingTest {
                     .setValue(ByteString.copyFromUtf8("value-" + i)));
         }
         List<PublishResult> placed = served(
-                () -> ProduceServiceGrpc.newBlockingStub(forwarded(broker))
+                () -> ProduceServiceGrpc.newBlockingStub(broker.forwardingChannel())
                         .withDeadlineAfter(20, TimeUnit.SECONDS)
                         .publish(request.build())
                         .getResultsList(),
                 PublishResult::hasError);
         assertThat(placed).hasSize(60);
         try (TestCall<PublishRequest, PublishResponse> stream =
-                new TestCall<>(ProduceServiceGrpc.newStub(forwarded(another))::publishStream)) {
+                new TestCall<>(ProduceServiceGrpc.newStub(another.forwardingChannel())::publishStream)) {
             assertThat(stream.send(request.build()).getResultsList())
                     .isEqualTo(placed.stream()
                             .map(one -> one.toBuilder().setDuplicate(true).build())
@@ -314,13 +303,13 @@ final class ForwardingTest {
                     .setPoint(StartPoint.newBuilder().setEnd(true)));
         }
         List<OffsetAnswer> ends = served(
-                () -> FetchServiceGrpc.newBlockingStub(forwarded(broker))
+                () -> FetchServiceGrpc.newBlockingStub(broker.forwardingChannel())
                         .withDeadlineAfter(20, TimeUnit.SECONDS)
                         .listOffsets(queries.build())
                         .getAnswersList(),
                 OffsetAnswer::hasError);
         ProduceServiceGrpc.ProduceServiceBlockingStub writes =
-                ProduceServiceGrpc.newBlockingStub(forwarded(broker)).withDeadlineAfter(60, TimeUnit.SECONDS);
+                ProduceServiceGrpc.newBlockingStub(broker.forwardingChannel()).withDeadlineAfter(60, TimeUnit.SECONDS);
         PublishRequest.Builder everywhere = PublishRequest.newBuilder().setTopic("t");
         try (TestCall<ProduceRequest, ProduceResponse> stream = produce(broker)) {
             for (int partition = 0; partition < PARTITIONS; partition++) {
@@ -364,9 +353,9 @@ final class ForwardingTest {
                         .build());
         cluster.awaitMetadata();
         PositionServiceGrpc.PositionServiceBlockingStub positions =
-                PositionServiceGrpc.newBlockingStub(forwarded(broker)).withDeadlineAfter(60, TimeUnit.SECONDS);
+                PositionServiceGrpc.newBlockingStub(broker.forwardingChannel()).withDeadlineAfter(60, TimeUnit.SECONDS);
         ProduceServiceGrpc.ProduceServiceBlockingStub writes =
-                ProduceServiceGrpc.newBlockingStub(forwarded(broker)).withDeadlineAfter(60, TimeUnit.SECONDS);
+                ProduceServiceGrpc.newBlockingStub(broker.forwardingChannel()).withDeadlineAfter(60, TimeUnit.SECONDS);
         ClaimRequest.Builder claim = ClaimRequest.newBuilder()
                 .setGroup("copiers")
                 .setMemberId(ByteString.copyFrom(new byte[16]))
@@ -423,7 +412,7 @@ final class ForwardingTest {
         await("a subscription begins").atMost(PATIENCE).until(() -> {
             messages.clear();
             try {
-                FetchServiceGrpc.newBlockingStub(forwarded(broker))
+                FetchServiceGrpc.newBlockingStub(broker.forwardingChannel())
                         .withDeadlineAfter(20, TimeUnit.SECONDS)
                         .subscribe(asGroup)
                         .forEachRemaining(messages::add);
@@ -447,7 +436,7 @@ final class ForwardingTest {
         CommitRequest.Builder commit = CommitRequest.newBuilder().setGroup("plain");
         messages.forEach(message -> commit.addAllParts(message.getPositionsList()));
         served(
-                () -> PositionServiceGrpc.newBlockingStub(forwarded(broker))
+                () -> PositionServiceGrpc.newBlockingStub(broker.forwardingChannel())
                         .withDeadlineAfter(20, TimeUnit.SECONDS)
                         .commit(commit.build())
                         .getResultsList(),
@@ -567,7 +556,7 @@ final class ForwardingTest {
 
         private void subscribe(TestBroker broker) {
             failure = null;
-            FetchServiceGrpc.newStub(forwarded(broker))
+            FetchServiceGrpc.newStub(broker.forwardingChannel())
                     .subscribe(
                             SubscribeRequest.newBuilder()
                                     .setTopic("t")
@@ -756,7 +745,7 @@ final class ForwardingTest {
 
     private static StalledFetches slow(TestBroker broker) {
         return new StalledFetches(
-                FetchServiceGrpc.newStub(forwarded(broker)),
+                FetchServiceGrpc.newStub(broker.forwardingChannel()),
                 answer -> answer.getResults(0).getBatches().size() > BIG / 2);
     }
 }

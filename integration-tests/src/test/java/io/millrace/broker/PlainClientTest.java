@@ -33,6 +33,7 @@ import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.ExpectedEnd;
 import io.millrace.v1.FetchPositionsRequest;
 import io.millrace.v1.HeaderFilter;
+import io.millrace.v1.PartitionStart;
 import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.PublishRecord;
 import io.millrace.v1.PublishRequest;
@@ -43,6 +44,7 @@ import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
 import io.millrace.v1.SubscribedRecord;
+import io.millrace.v1.TrimTopicRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -318,6 +320,59 @@ final class PlainClientTest {
                 .as("another one has read for the group since")
                 .isNotEmpty()
                 .allMatch(result -> result.getError().getCode() == ErrorCode.FENCED);
+    }
+
+    @Test
+    void sequencesBeyond31BitsAreDistinct() {
+        broker.createTopic("wide", 1);
+        long now = System.currentTimeMillis();
+        for (long sequence :
+                List.of(1L, (1L << 32) + 1, (1L << 33) + 1, now, now + 5, 1L << 60, (1L << 60) + (3L << 29))) {
+            PublishRequest request = numbers("wide", 0, 1)
+                    .setProducer(sequence < now ? "counter" : "clock")
+                    .setSequence(sequence)
+                    .build();
+            PublishResult first = broker.produce().publish(request).getResults(0);
+            assertThat(first.hasError() || first.getDuplicate())
+                    .as("%d: %s", sequence, first)
+                    .isFalse();
+            assertThat(broker.produce().publish(request).getResults(0))
+                    .isEqualTo(first.toBuilder().setDuplicate(true).build());
+        }
+        assertThat(records(read(toTheEnd("wide")))).hasSize(7);
+    }
+
+    @Test
+    void aLargeRecordHasAResponseToItself() {
+        broker.createTopic("mixed", 1);
+        int large = (4 << 20) - 1_000;
+        for (int bytes : List.of(50_000, large, 50_000)) {
+            PublishRequest.Builder request = PublishRequest.newBuilder().setTopic("mixed");
+            request.addRecordsBuilder().setValue(ByteString.copyFrom(new byte[bytes]));
+            assertThat(broker.produce().publish(request.build()).getResultsList())
+                    .noneMatch(PublishResult::hasError);
+        }
+        List<SubscribeResponse> messages = read(toTheEnd("mixed"));
+        assertThat(records(messages))
+                .extracting(record -> record.getValue().size())
+                .containsExactly(50_000, large, 50_000);
+        assertThat(messages).allMatch(message -> message.getSerializedSize() <= 4 << 20);
+    }
+
+    @Test
+    void aGroupIsToldWhatWasDeletedBeforeItRead() {
+        broker.createTopic("expiring", 1);
+        SubscribeRequest.Builder request = toTheEnd("expiring").setGroup("late");
+        assertThat(records(read(request))).isEmpty();
+        broker.produce().publish(numbers("expiring", 0, 10).build());
+        broker.admin()
+                .trimTopic(TrimTopicRequest.newBuilder()
+                        .setName("expiring")
+                        .addPartitions(PartitionStart.newBuilder().setLogStart(7))
+                        .build());
+        assertThatExceptionOfType(StatusRuntimeException.class)
+                .isThrownBy(() -> read(request))
+                .satisfies(e -> assertThat(TestBroker.detail(e).getLostTo()).isEqualTo(7));
     }
 
     private static List<SubscribedRecord> records(List<SubscribeResponse> messages) {

@@ -2,15 +2,18 @@ package io.millrace.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Terminal;
 import io.millrace.client.Header;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.PoisonException;
 import io.millrace.client.Positions;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.StartAt;
+import io.millrace.client.Subscription;
 import io.millrace.client.TopicPartition;
 import io.millrace.testing.FullStage;
 import io.millrace.testkit.MillraceExtension;
@@ -20,11 +23,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Commands against a real broker, in one process with it. */
 @Timeout(30)
@@ -73,6 +79,41 @@ class LiveCommandsTest {
                         "1970-01-01T00:00:00Z " + orders + "/0 0 ada tea source=web",
                         "1970-01-01T00:00:00Z " + orders + "/1 0 cid tea source=till");
         assertThat(fake.err()).startsWith("2 records of " + orders);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"tail %s", "consume %s --follow", "consume %s --follow --group %1$s"})
+    void followsAddedPartitions(String command) {
+        String[] args = (command.formatted(orders) + " --from start --max 4").split(" ", -1);
+        CompletableFuture<Integer> exitCode = CompletableFuture.supplyAsync(() -> run(fake.plain(), args));
+        await().until(() -> fake.out().contains("milk"));
+        client.admin().addPartitions(orders, 3);
+        try (Producer producer = client.newProducer()) {
+            send(producer, 2, "dan", "coffee", "web");
+        }
+        await().until(() -> {
+            fake.nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            return exitCode.isDone();
+        });
+        assertThat(exitCode.join()).as(fake.err()).isZero();
+        assertThat(fake.out().lines()).last().asString().contains("coffee");
+    }
+
+    @Test
+    void explainsThatAKeyIsParked() {
+        String billing = millrace.name("billing");
+        try (Subscription subscription = client.subscribe(orders).group(billing).handle(record -> {
+            if (record.partition() == 1) {
+                throw new PoisonException("no address");
+            }
+        })) {
+            await().until(() -> subscription.parked().size() == 1);
+            await().untilAsserted(() -> {
+                millrace.clock().advance(Duration.ofSeconds(1));
+                assertThat(run(fake.plain(), "group", "explain", billing)).isZero();
+                assertThat(fake.out()).contains("has parked 1 key");
+            });
+        }
     }
 
     @Test

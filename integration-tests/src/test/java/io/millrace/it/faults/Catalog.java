@@ -44,6 +44,7 @@ import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.workload.AmqpQueue;
 import io.millrace.it.faults.workload.Compaction;
 import io.millrace.it.faults.workload.EndingQueues;
+import io.millrace.it.faults.workload.GrowingTopic;
 import io.millrace.it.faults.workload.KafkaGroup;
 import io.millrace.it.faults.workload.KafkaTransactions;
 import io.millrace.it.faults.workload.KeyedQueue;
@@ -68,6 +69,7 @@ final class Catalog {
             NativeStream::new,
             RepeatedRequests::new,
             NativeGroup::new,
+            GrowingTopic::new,
             (round, seed) -> new KafkaGroup(GroupProtocol.CLASSIC, round, seed),
             (round, seed) -> new KafkaGroup(GroupProtocol.CONSUMER, round, seed),
             ShareGroup::new,

@@ -1,8 +1,12 @@
 package io.millrace.it.faults.testbed;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
+import io.millrace.client.Subscription;
 import io.millrace.it.load.Meanwhile;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -70,6 +74,18 @@ public abstract class Activity implements AutoCloseable {
     /** Starts a thread that ends after the verification. */
     protected final void startReader(Meanwhile.Work work) {
         readers.add(Meanwhile.run(name + "-reader-" + readers.size(), work));
+    }
+
+    /** Closes a subscription together with this activity. The test fails if it ends earlier. */
+    protected final void watch(Subscription subscription) {
+        own(subscription);
+        startReader(running -> {
+            while (running.getAsBoolean()) {
+                assertThat(subscription.await(Duration.ofMillis(200)))
+                        .as("the subscription has ended")
+                        .isFalse();
+            }
+        });
     }
 
     /** Closes a resource together with this activity. */

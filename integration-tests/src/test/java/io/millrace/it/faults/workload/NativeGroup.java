@@ -1,9 +1,6 @@
 package io.millrace.it.faults.workload;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.millrace.client.StartAt;
-import io.millrace.client.Subscription;
 import io.millrace.it.faults.testbed.Activity;
 import io.millrace.it.faults.testbed.RackClient;
 import io.millrace.it.faults.testbed.Round;
@@ -38,20 +35,13 @@ public final class NativeGroup extends Activity {
         startWriter(topic.kafkaProducer(oneOf(KafkaClients.COMPRESSIONS)));
         startReader(librdkafka::run);
         for (int member = 0; member < 2; member++) {
-            Subscription subscription = own(connect()
+            watch(connect()
                     .subscribe(topic.name())
                     .group(topic.name())
                     .rack(member == 0 ? RackClient.MILLRACE.rack() : "")
                     .from(StartAt.start())
                     .sessionTimeout(Duration.ofSeconds(6))
                     .handle(record -> handled.add(Flight.parse(record.value()))));
-            startReader(running -> {
-                while (running.getAsBoolean()) {
-                    assertThat(subscription.await(Duration.ofMillis(200)))
-                            .as("the subscription has ended")
-                            .isFalse();
-                }
-            });
         }
     }
 

@@ -3,10 +3,8 @@ package io.millrace.it.faults.workload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
+import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.MetadataUtils;
 import io.millrace.it.faults.testbed.Activity;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Waits;
@@ -35,10 +33,7 @@ public final class RepeatedRequests extends Activity {
 
     @Override
     public void start() {
-        List<ManagedChannel> brokers = testbed.addresses().stream()
-                .map(testbed.cluster().credentials()::grpcChannel)
-                .toList();
-        brokers.forEach(channel -> own((AutoCloseable) channel::shutdownNow));
+        PlainBrokers brokers = own(new PlainBrokers(testbed, random.nextLong()));
         startWriter(running -> {
             List<Long> previous = List.of();
             for (long sequence = 0; running.getAsBoolean(); sequence++) {
@@ -75,11 +70,11 @@ public final class RepeatedRequests extends Activity {
         return request.build();
     }
 
-    private List<Long> publish(List<ManagedChannel> brokers, PublishRequest request) {
+    private List<Long> publish(PlainBrokers brokers, PublishRequest request) {
         List<PublishResult> results = Waits.eventually("a stored request")
                 .atMost(Waits.RECOVERY.multipliedBy(2))
                 .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-                .until(() -> send(oneOf(brokers), request), RepeatedRequests::isStored);
+                .until(() -> send(brokers.get(), request), RepeatedRequests::isStored);
         return results.stream().map(PublishResult::getOffset).toList();
     }
 
@@ -90,12 +85,8 @@ public final class RepeatedRequests extends Activity {
         return results.stream().noneMatch(PublishResult::hasError);
     }
 
-    private static List<PublishResult> send(ManagedChannel broker, PublishRequest request) {
-        broker.resetConnectBackoff();
-        Metadata headers = new Metadata();
-        headers.put(Metadata.Key.of("millrace-forward", Metadata.ASCII_STRING_MARSHALLER), "true");
+    private static List<PublishResult> send(Channel broker, PublishRequest request) {
         return ProduceServiceGrpc.newBlockingStub(broker)
-                .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
                 .withDeadlineAfter(5, TimeUnit.SECONDS)
                 .publish(request)
                 .getResultsList();
