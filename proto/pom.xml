@@ -84,8 +84,8 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <compilerArgs combine.children="append">
-            <!-- The code that protoc generates for a oneof falls through cases. -->
-            <arg>-Xlint:-fallthrough</arg>
+            <!-- The code that protoc generates falls through cases, and has list fields in serializable classes. -->
+            <arg>-Xlint:-fallthrough,-serial</arg>
           </compilerArgs>
         </configuration>
       </plugin>
