@@ -197,6 +197,9 @@ class LauncherTest {
         assertThat(launch(Map.of(), "broker")).contains("-XX:+UseParallelGC");
         assertThat(launch(Map.of("MILLRACE_HEAP", "1024MB"), "broker")).contains("-XX:+UseParallelGC");
         assertThat(launch(Map.of("MILLRACE_HEAP", "1025m"), "broker")).contains("-XX:+UseG1GC");
+        assertThat(launch(Map.of("MILLRACE_JAVA_OPTS", "-XX:+UseZGC"), "consume"))
+                .contains("-XX:+UseZGC")
+                .doesNotContain("-XX:+UseParallelGC");
         assertThat(launch(Map.of("MILLRACE_JAVA_OPTS", "-XX:+UseZGC"), "broker"))
                 .contains("-XX:+UseZGC")
                 .doesNotContain("-XX:+UseG1GC", "-XX:+UseParallelGC");
