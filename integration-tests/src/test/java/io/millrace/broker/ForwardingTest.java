@@ -541,21 +541,17 @@ final class ForwardingTest {
         private final List<SubscribedRecord> records = new CopyOnWriteArrayList<>();
         private volatile @Nullable Throwable failure;
 
-        /** A shard between two leaders refuses the beginning, not what follows. */
         private static Follower begin(TestBroker broker) {
             Follower follower = new Follower();
             follower.subscribe(broker);
-            await("a subscription begins").atMost(PATIENCE).until(() -> {
-                if (follower.records.isEmpty() && follower.failure != null) {
-                    follower.subscribe(broker);
-                }
-                return !follower.records.isEmpty();
-            });
+            await("a subscription begins")
+                    .atMost(PATIENCE)
+                    .until(() -> !follower.records.isEmpty() || follower.failure != null);
+            assertThat(follower.failure).isNull();
             return follower;
         }
 
         private void subscribe(TestBroker broker) {
-            failure = null;
             FetchServiceGrpc.newStub(broker.forwardingChannel())
                     .subscribe(
                             SubscribeRequest.newBuilder()

@@ -234,6 +234,16 @@ public final class Forwarding implements AutoCloseable {
         return router.await(deadlineNanos, new Scatter<>(split, router, this, request, here)::start);
     }
 
+    /** Runs an idempotent operation on this thread, and repeats it while its leaders change and its client waits. */
+    public <T> T untilLeadersRespond(long deadlineNanos, Supplier<T> operation) {
+        Context call = Context.current();
+        CallPolicy policy = CallPolicy.retrying(fault -> Router.isFailover(fault.code()) && !call.isCancelled());
+        return router.await(
+                deadlineNanos,
+                scope -> router.atLeader(
+                        scope, target(router, HERE), policy, to -> CompletableFuture.completedFuture(operation.get())));
+    }
+
     private static <I> Map<Integer, List<Integer>> byLeader(List<I> items, ToIntFunction<I> leader) {
         Map<Integer, List<Integer>> byLeader = new TreeMap<>();
         for (int i = 0; i < items.size(); i++) {

@@ -43,6 +43,7 @@ import io.millrace.v1.SearchResponse;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -52,6 +53,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for reads. It only translates between messages and the core. */
 public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
+    /** The start of a subscription occupies a thread, so it waits only as long as an election can take. */
+    private static final Duration MAX_START_TIME = Duration.ofSeconds(10);
+
     /** Each filter is applied to each record. */
     private static final int MAX_FILTERS = 1_000;
 
@@ -137,7 +141,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     new FetchSubscription(
                             topic,
                             request.getGroup(),
-                            start.of(request, numbers),
+                            begin(request, numbers),
                             added(topic, request),
                             messages(request),
                             deadlines),
@@ -146,6 +150,15 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         } catch (RuntimeException e) {
             responses.onError(errors.exception(e));
         }
+    }
+
+    /** A forwarded subscription outlasts an election at its start, as it does later. */
+    private List<SubscribedPartition> begin(SubscribeRequest request, List<Integer> numbers) {
+        Forwarding others = others();
+        return others == null
+                ? start.of(request, numbers)
+                : others.untilLeadersRespond(
+                        deadlines.ofPartialResultAtMost(MAX_START_TIME), () -> start.of(request, numbers));
     }
 
     private AddedPartitions added(Topic topic, SubscribeRequest request) {
