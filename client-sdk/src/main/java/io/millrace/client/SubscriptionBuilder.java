@@ -178,7 +178,7 @@ public final class SubscriptionBuilder {
     }
 
     /**
-     * Retries each parked key after this time, with all its attempts ({@code parked.retry.millis}). So the subscription
+     * Retries each parked key after this time ({@code parked.retry.millis}). So the subscription
      * recovers from an outage of any length. Default: 0, which waits for {@link Subscription#retry}.
      */
     public SubscriptionBuilder retryParkedAfter(Duration pause) {

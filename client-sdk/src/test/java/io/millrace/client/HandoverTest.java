@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.client.transport.BrokerAddress;
 import io.millrace.record.Compression;
+import io.millrace.v1.Endpoint;
 import io.millrace.v1.JoinRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -165,6 +167,22 @@ class HandoverTest {
         cluster.append(0, 1, 1);
 
         await().until(() -> handled.get() == 1);
+    }
+
+    @Test
+    void aMemberMovesToTheConnectionOfARenewedCertificateAndKeepsItsPartitions() {
+        cluster.create(1);
+        cluster.state.coordinator.pingMillis = 500;
+        client.subscribe("t").group("g").handle(record -> {});
+        await().until(() -> cluster.committed(0) == 0);
+
+        Endpoint coordinator = cluster.state.endpoint(1);
+        client.cluster()
+                .connection(new BrokerAddress(coordinator.getHost(), coordinator.getPort()))
+                .reconnect();
+        await().until(() -> cluster.state.coordinator.heard.stream()
+                .anyMatch(each -> each.getHello().getOwnedCount() == 1));
+        assertThat(cluster.state.coordinator.members()).isOne();
     }
 
     @Test

@@ -116,7 +116,7 @@ final class Frontier {
         return byKey.storedEnd() > stored ? byKey : exact;
     }
 
-    /** A key's records finish in order, so its first unfinished offset stands for all later ones. */
+    /** A key's records finish in order, so its first unfinished offset implies all later ones. */
     @SuppressWarnings("ByteBufferBackingArray") // a key wraps its whole array
     private Progress byKey(Map<Integer, Long> open) {
         Map<ByteBuffer, List<Long>> ofKeys = new HashMap<>();

@@ -329,7 +329,6 @@ public final class Lanes<R> {
         lane.poison = null;
         lane.behind.remove(0);
         lane.track.left--;
-        poison.failures = 0;
         hold(poison);
     }
 

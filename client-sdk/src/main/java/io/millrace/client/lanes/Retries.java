@@ -6,7 +6,7 @@ import io.millrace.client.cluster.Backoff;
  * How failed records are retried.
  *
  * @param attempts maximum number of attempts, including the first
- * @param parkedNanos after this time a parked key gets these attempts again; 0: never
+ * @param parkedNanos after this time a parked key is retried; 0: never
  */
 public record Retries(int attempts, Backoff backoff, long parkedNanos) {
     public Retries(int attempts, Backoff backoff) {

@@ -276,6 +276,10 @@ public final class GroupMember {
                     coordinator);
             abandon("the request timed out");
             retry();
+        } else if (stream != null && stream.isOutdated()) {
+            // The coordinator removes a member whose stream has a certificate that is revoked or has expired.
+            abandon("the certificate was renewed");
+            connect(coordinator);
         } else {
             ask(JoinRequest.newBuilder().setPing(report(++pings)).build());
         }

@@ -39,6 +39,7 @@ import io.millrace.v1.WorkResponse;
 import java.util.OptionalInt;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.slf4j.Logger;
@@ -82,6 +83,7 @@ public final class Connection {
     private final Login login;
     private final Renewal renewal;
     private final Credentials credentials;
+    private final AtomicInteger reconnects = new AtomicInteger();
 
     /** The token that the streams of this connection have. */
     private volatile String renewed;
@@ -147,8 +149,13 @@ public final class Connection {
     }
 
     /** Makes further calls use a new connection. Open streams continue until the broker ends them. */
-    void reconnect() {
+    public void reconnect() {
         managed.enterIdle();
+        reconnects.incrementAndGet();
+    }
+
+    int reconnects() {
+        return reconnects.get();
     }
 
     void accepted() {

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TalkStream<Q, R> {
     private final ClientCall<Q, R> call;
+    private final Connection connection;
+    private final int reconnects;
     private volatile boolean cancelled;
 
     /**
@@ -36,6 +38,8 @@ public final class TalkStream<Q, R> {
     /** @param pending the effect that requests without a response may have had when the stream closes */
     TalkStream(Connection connection, ClientCall<Q, R> call, Effect pending, Listener<R> listener) {
         this.call = call;
+        this.connection = connection;
+        this.reconnects = connection.reconnects();
         call.start(
                 new ClientCall.Listener<>() {
                     @Override
@@ -68,6 +72,11 @@ public final class TalkStream<Q, R> {
         if (!cancelled) {
             call.sendMessage(message);
         }
+    }
+
+    /** Returns whether the client has a newer certificate than this stream. */
+    public boolean isOutdated() {
+        return reconnects != connection.reconnects();
     }
 
     /** Returns whether the transport accepts more data without buffering much of it. */

@@ -303,7 +303,9 @@ class LanesTest {
         assertThat(lanes.nextWanted(track)).isEqualTo(1_000);
         Item<Long> poison = Objects.requireNonNull(lanes.next(100));
         assertThat(poison.record()).isZero();
-        assertThat(poison.failures()).isZero();
+        assertThat(poison.failures())
+                .as("no attempts are restored, so another failure parks it at once")
+                .isOne();
 
         lanes.finished(poison);
         assertThat(lanes.resumeDue(track, 100)).isTrue();

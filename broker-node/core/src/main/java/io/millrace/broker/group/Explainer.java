@@ -122,8 +122,8 @@ public final class Explainer {
         }
         long parkedKeys = hand == null ? 0 : hand.parkedKeys();
         String parked = "has parked " + parkedKeys + (parkedKeys == 1 ? " key" : " keys")
-                + " after failures of its handler, so the committed offset cannot advance. See the member's log. Retry or"
-                + " skip the records there, or restart it.";
+                + " after failures of its handler, so the committed offset cannot advance. The member's log has the"
+                + " cause. The keys continue when a retry succeeds, for example after parked.retry.millis or a restart.";
         if (hand != null && inHand > 0) {
             String processing = "is processing " + inHand + " records." + (parkedKeys > 0 ? " It " + parked : "");
             return of(Reason.IN_HAND, owner, hand.oldestMillis(), inHand, processing);
