@@ -106,7 +106,7 @@
     <!-- Forked test JVMs. JaCoCo fills argLine (profile "coverage"); the profile "jdk24" fills jdk.test.args. -->
     <argLine/>
     <jdk.test.args/>
-    <test.jvm.args>-Xmx768m -XX:MaxDirectMemorySize=2g -XX:TieredStopAtLevel=${test.jit-tier} -XX:ReservedCodeCacheSize=240m -XX:+Use${test.collector}GC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 -Daws.disableEc2Metadata=true</test.jvm.args>
+    <test.jvm.args>-Xmx768m -XX:MaxDirectMemorySize=2g -XX:TieredStopAtLevel=${test.jit-tier} -XX:ReservedCodeCacheSize=240m -XX:+Use${test.collector}GC -XX:MetaspaceSize=256m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off -Djava.util.concurrent.ForkJoinPool.common.parallelism=2 -Daws.disableEc2Metadata=true</test.jvm.args>
 
     <!--
       Error Prone. Its warnings count as errors under -Werror; those off below are matters of taste:
