@@ -172,6 +172,8 @@ final class CertificateLoginTest {
             Producer producer = client.newProducer();
             producer.send(ProducerRecord.of(name, new byte[1])).join();
             assertThat(handled.take()).isZero();
+            // A revoked member cannot commit, so its successor would rightly receive an uncommitted record again.
+            awaitCommitted(client, name, 1);
 
             if (isInTime) {
                 install(next, files);
@@ -185,10 +187,14 @@ final class CertificateLoginTest {
 
             producer.send(ProducerRecord.of(name, new byte[1])).join();
             assertThat(handled.take()).isOne();
-            await().untilAsserted(() -> assertThat(client.positions().of(name, name))
-                    .extracting(GroupPosition::position)
-                    .containsExactly(2L));
+            awaitCommitted(client, name, 2);
         }
+    }
+
+    private static void awaitCommitted(MillraceClient client, String name, long offset) {
+        await().untilAsserted(() -> assertThat(client.positions().of(name, name))
+                .extracting(GroupPosition::position)
+                .containsExactly(offset));
     }
 
     private static TlsConfig install(Identity identity, Path folder) throws Exception {
