@@ -46,12 +46,14 @@ import io.millrace.v1.FinalizeFormatsRequest;
 import io.millrace.v1.ListOffsetsRequest;
 import io.millrace.v1.ListTopicsRequest;
 import io.millrace.v1.ListTopicsResponse;
+import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
 import io.millrace.v1.ReadHistoryRequest;
 import io.millrace.v1.ReadHistoryResponse;
 import io.millrace.v1.RecordPlace;
 import io.millrace.v1.SetReplicationRequest;
 import io.millrace.v1.SetTopicReadOnlyRequest;
+import io.millrace.v1.StartPoint;
 import io.millrace.v1.TrimTopicRequest;
 import java.time.Duration;
 import java.time.Instant;
@@ -437,8 +439,21 @@ public final class Admin {
 
     /** Looks up the offset of {@code place} in each partition. */
     public Map<TopicPartition, FoundOffset> offsets(Collection<TopicPartition> partitions, StartAt place) {
+        Map<TopicPartition, FoundOffset> found = new TreeMap<>();
+        listOffsets(partitions, Wire.startPoint(place))
+                .forEach((partition, answer) -> found.put(
+                        partition,
+                        new FoundOffset(
+                                answer.getOffset(),
+                                answer.getTimestampMillis(),
+                                answer.getLogStart(),
+                                answer.getLogEnd())));
+        return found;
+    }
+
+    Map<TopicPartition, OffsetAnswer> listOffsets(Collection<TopicPartition> partitions, StartPoint point) {
         try {
-            Map<TopicPartition, FoundOffset> found = new TreeMap<>();
+            Map<TopicPartition, OffsetAnswer> found = new TreeMap<>();
             calls.forEachPartition(
                     partitions,
                     TopicPartition::topic,
@@ -449,18 +464,12 @@ public final class Admin {
                         parts.forEach(each -> request.addQueries(OffsetQuery.newBuilder()
                                 .setTopic(each.topic())
                                 .setPartition(each.partition())
-                                .setPoint(Wire.startPoint(place))));
+                                .setPoint(point)));
                         return request.build();
                     },
                     response -> response.getAnswersList(),
                     answer -> answer.hasError() ? FaultCodec.decode(answer.getError()) : null,
-                    (part, answer) -> found.put(
-                            part,
-                            new FoundOffset(
-                                    answer.getOffset(),
-                                    answer.getTimestampMillis(),
-                                    answer.getLogStart(),
-                                    answer.getLogEnd())),
+                    found::put,
                     brokers.timeoutNanos());
             return found;
         } catch (FaultException e) {

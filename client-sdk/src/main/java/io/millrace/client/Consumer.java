@@ -6,13 +6,17 @@ import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.TopicImage;
 import io.millrace.client.consume.FetchSession;
 import io.millrace.client.consume.FetchSettings;
-import io.millrace.client.consume.PartitionId;
 import io.millrace.client.consume.RecordSink;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.member.PartitionId;
 import io.millrace.record.RecordHeader;
+import io.millrace.replay.Bookmarks;
+import io.millrace.replay.ReplayPlanner;
+import io.millrace.replay.Span;
 import io.millrace.v1.GroupFence;
+import io.millrace.v1.Mark;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,8 +25,10 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -52,13 +58,21 @@ public final class Consumer implements AutoCloseable {
     private final long requestNanos;
     private final ByteString claimant;
     private final AtomicBoolean wokenUp = new AtomicBoolean();
-    private final Set<TopicPartition> assigned = new TreeSet<>();
+    private final SortedSet<TopicPartition> assigned = new TreeSet<>();
 
     /** Present while this consumer is a member of a group. */
     private @Nullable PollingMember member;
 
+    /** Present while this consumer runs a replay. */
+    private @Nullable Replayer replayer;
+
+    private boolean commitsManually;
+    private AssignmentListener listener = new AssignmentListener() {};
     private @Nullable String group;
     private final Map<TopicPartition, Long> ownerEpochs = new TreeMap<>();
+
+    /** The offsets that the claimed partitions had at their claim, or at the application's last commit. */
+    private final Map<TopicPartition, Long> committedOffsets = new TreeMap<>();
 
     Consumer(
             ClusterView cluster,
@@ -95,8 +109,8 @@ public final class Consumer implements AutoCloseable {
     }
 
     /**
-     * Manually assigns these partitions, replacing the previous assignment and any claims. Partitions that remain
-     * assigned keep their position.
+     * Manually assigns these partitions, replacing the previous assignment, claims or replay. Partitions that
+     * remain manually assigned keep their position.
      *
      * @throws InvalidRequestException if a topic or partition does not exist
      */
@@ -108,16 +122,99 @@ public final class Consumer implements AutoCloseable {
         // Claimed partitions were read under a fence that this consumer no longer holds.
         assigned.removeAll(ownerEpochs.keySet());
         ownerEpochs.clear();
-        assigned.retainAll(wanted);
+        committedOffsets.clear();
+        assigned.retainAll(replayer == null ? wanted : Set.of());
+        replayer = null;
         session.retain(ids(assigned));
         wanted.forEach(this::add);
     }
 
     /** Adds a partition that is read from its start, unless it is assigned already. Does not block. */
     void add(TopicPartition partition) {
-        if (assigned.add(partition)) {
-            session.addAtStart(id(partition));
+        if (!assigned.contains(partition)) {
+            add(partition, null, Span.fromStart(partition.partition()), null);
         }
+    }
+
+    /**
+     * Starts reading a partition.
+     *
+     * @param replayedTopicId null outside a replay
+     * @param claim null unless the partition was claimed for the group
+     */
+    void add(
+            TopicPartition partition,
+            @Nullable ByteString replayedTopicId,
+            Span span,
+            @Nullable ClaimedPosition claim) {
+        assigned.add(partition);
+        GroupFence fence = null;
+        if (claim != null) {
+            ownerEpochs.put(partition, claim.ownerEpoch());
+            committedOffsets.put(partition, claim.position());
+            fence = GroupFence.newBuilder()
+                    .setGroup(requireGroup())
+                    .setOwnerEpoch(claim.ownerEpoch())
+                    .build();
+        }
+        session.add(id(partition), replayedTopicId, span, claim == null ? -1 : claim.logEnd(), fence);
+    }
+
+    /**
+     * Reads a range of a topic, replacing the previous assignment. Call {@link #poll} until {@link #progress} is caught up.
+     * If records of the range have expired or were truncated, a poll throws {@link OffsetOutOfRangeException}.
+     *
+     * @throws InvalidRequestException if the topic does not exist, a bookmark belongs to another topic or to a deleted one
+     *     with this name, or the end is before the start
+     * @throws OffsetOutOfRangeException if the end is beyond the log end
+     */
+    public void replay(Replay replay) {
+        ReplayPlanner planner = Replayer.planner(currentImage(replay.topic), admin, config);
+        check(Replayer.partitions(replay.topic, replay.partitions));
+        try {
+            planner.check(replay.from, replay.to);
+            assign(List.of());
+            group = replay.group;
+            replayer = new Replayer(replay, planner, this, session, cluster, positions, claimant);
+        } catch (FaultException e) {
+            throw Failures.of(e);
+        }
+    }
+
+    /** Returns the progress of the {@link #replay}. Does not block. */
+    public ReplayProgress progress() {
+        if (replayer == null) {
+            throw new IllegalStateException("the consumer has no replay; call replay first");
+        }
+        return replayer.progress();
+    }
+
+    /**
+     * Returns the position after all records that {@link #poll} has returned. Does not block.
+     *
+     * @throws IllegalStateException unless the consumer has partitions of exactly one topic
+     */
+    public Bookmark bookmark() {
+        if (assigned.isEmpty()
+                || !assigned.first().topic().equals(assigned.last().topic())) {
+            throw new IllegalStateException(
+                    "a bookmark needs partitions of exactly one topic; use bookmark(partition)");
+        }
+        Map<Integer, Mark> marks = new TreeMap<>(replayer == null ? Map.of() : replayer.resumedMarks());
+        assigned.forEach(each -> marks.put(each.partition(), session.mark(id(each))));
+        return new Bookmark(Bookmarks.of(topicId(assigned.first()), marks));
+    }
+
+    /** Returns the position in one partition, for {@link #seek(TopicPartition, Bookmark)}. Does not block. */
+    public Bookmark bookmark(TopicPartition partition) {
+        requireAssigned(partition);
+        return new Bookmark(
+                Bookmarks.of(topicId(partition), Map.of(partition.partition(), session.mark(id(partition)))));
+    }
+
+    private ByteString topicId(TopicPartition partition) {
+        TopicImage image = cluster.cached(partition.topic());
+        return session.topicId(id(partition), image == null ? ByteString.EMPTY : image.id());
     }
 
     /** Manually assigns all current partitions of the topic, replacing the previous assignment. */
@@ -181,7 +278,25 @@ public final class Consumer implements AutoCloseable {
             throw new IllegalArgumentException("offset must be 0 or more, not " + offset);
         }
         requireAssigned(partition);
-        session.seek(id(partition), offset);
+        session.seek(id(partition), Bookmarks.mark(offset, -1), ByteString.EMPTY);
+    }
+
+    /**
+     * Sets the position of a partition to that in a bookmark, or to offset 0 if the bookmark lacks the partition.
+     *
+     * @throws InvalidRequestException if the bookmark belongs to another topic, or to a deleted one with this name
+     */
+    public void seek(TopicPartition partition, Bookmark bookmark) {
+        requireAssigned(partition);
+        if (!Bookmarks.belongsTo(bookmark.message, image(partition.topic()).id())
+                && !Bookmarks.belongsTo(
+                        bookmark.message, currentImage(partition.topic()).id())) {
+            throw Failures.of(Bookmarks.foreign(partition.topic()));
+        }
+        session.seek(
+                id(partition),
+                Bookmarks.resumeAt(bookmark.message, partition.partition()),
+                bookmark.message.getTopicId());
     }
 
     /** Seeks to the first record with a timestamp at or after the instant, or to the log end if there is none. */
@@ -202,7 +317,7 @@ public final class Consumer implements AutoCloseable {
 
     void seekTo(Collection<TopicPartition> partitions, StartAt place) {
         partitions.forEach(this::requireAssigned);
-        admin.offsets(partitions, place).forEach((partition, found) -> session.seek(id(partition), found.offset()));
+        admin.offsets(partitions, place).forEach((partition, found) -> seek(partition, found.offset()));
     }
 
     private void requireAssigned(TopicPartition partition) {
@@ -250,10 +365,17 @@ public final class Consumer implements AutoCloseable {
     }
 
     /** As {@link #poll(Duration)}, with a lower limit than {@code max.poll.records}. */
-    List<ConsumerRecord> poll(Duration timeout, int maxRecords) {
-        PollingMember present = member;
+    public List<ConsumerRecord> poll(Duration timeout, int maxRecords) {
+        if (maxRecords < 1) {
+            throw new IllegalArgumentException("maxRecords must be 1 or more, not " + maxRecords);
+        }
+        long nanos = Waits.nanos(timeout);
         int max = Math.min(maxRecords, config.maxPollRecords());
-        return present == null ? read(Waits.nanos(timeout), max) : present.poll(Waits.nanos(timeout), max);
+        PollingMember present = member;
+        if (present != null) {
+            return present.poll(nanos, max);
+        }
+        return replayer == null ? read(nanos, max) : replayer.poll(nanos, max);
     }
 
     /** Like {@link #poll(Duration)}, with deserialized keys and values. */
@@ -316,6 +438,11 @@ public final class Consumer implements AutoCloseable {
     /** While a partition is held, none of its records are returned, not even prefetched ones. */
     void hold(TopicPartition partition, boolean on) {
         session.hold(id(partition), on);
+    }
+
+    /** While a partition is suspended, it is not fetched, and no poll throws its failure. */
+    void suspend(TopicPartition partition, boolean on) {
+        session.suspend(id(partition), on);
     }
 
     /** Returns whether {@link #wakeup} was called since the last call of this method. */
@@ -398,10 +525,10 @@ public final class Consumer implements AutoCloseable {
             String ofGroup, Collection<TopicPartition> partitions, StartAt start) {
         check(partitions);
         leave();
-        Map<TopicPartition, ClaimedPosition> claimed = positions.claim(ofGroup, claimant, partitions, start);
-        assigned.clear();
-        ownerEpochs.clear();
-        session.retain(Set.of());
+        Map<TopicPartition, ClaimedPosition> claimed =
+                positions.claim(ofGroup, claimant, partitions, Wire.startPoint(start));
+        assign(List.of());
+        group = ofGroup;
         claimed.forEach((partition, position) -> take(ofGroup, partition, position));
         return claimed;
     }
@@ -409,21 +536,12 @@ public final class Consumer implements AutoCloseable {
     /** Adds a partition that was claimed for the group. */
     void take(String ofGroup, TopicPartition partition, ClaimedPosition position) {
         group = ofGroup;
-        assigned.add(partition);
-        ownerEpochs.put(partition, position.ownerEpoch());
-        session.add(
-                id(partition),
-                position.position(),
-                position.logEnd(),
-                GroupFence.newBuilder()
-                        .setGroup(ofGroup)
-                        .setOwnerEpoch(position.ownerEpoch())
-                        .build());
+        add(partition, null, Span.endless(partition.partition(), position.position()), position);
     }
 
     /** Moves to an offset that cannot be read, so that polls throw until the next seek. */
     void failAt(TopicPartition partition, long offset, Fault why) {
-        session.seek(id(partition), offset);
+        seek(partition, offset);
         session.fail(id(partition), why);
     }
 
@@ -431,6 +549,7 @@ public final class Consumer implements AutoCloseable {
     void drop(TopicPartition partition) {
         assigned.remove(partition);
         ownerEpochs.remove(partition);
+        committedOffsets.remove(partition);
         session.drop(id(partition));
     }
 
@@ -441,12 +560,30 @@ public final class Consumer implements AutoCloseable {
         return failure == null ? null : Failures.of(failure, null);
     }
 
+    /** Turns off the automatic commits of {@link #join}, so that only {@link #commit} commits. Call it before joining. */
+    public void commitManually() {
+        requireNoMember("commitManually");
+        commitsManually = true;
+    }
+
+    /** Sets the listener for the assignments of {@link #join}. Call it before joining. */
+    public void listen(AssignmentListener assignments) {
+        requireNoMember("listen");
+        listener = Objects.requireNonNull(assignments);
+    }
+
+    private void requireNoMember(String method) {
+        if (member != null) {
+            throw new IllegalStateException("the consumer has already joined a group; call " + method + " before join");
+        }
+    }
+
     /**
      * Joins a group and subscribes to these topics. The group's assignment replaces the previous one.
      *
      * <p>Partitions are assigned and revoked inside {@link #poll}, so call it regularly. Each call marks all previously
-     * returned records as processed. Their offsets are committed every second and before a partition is reassigned.
-     * There is no maximum poll interval: a slow member keeps its partitions.
+     * returned records as processed. Their offsets are committed every second and before a partition is reassigned,
+     * unless {@link #commitManually} was called. There is no maximum poll interval: a slow member keeps its partitions.
      *
      * <p>{@link #close} leaves the group without committing the records of the last poll; call {@link #commit} first.
      *
@@ -463,28 +600,38 @@ public final class Consumer implements AutoCloseable {
                 members,
                 new Members.Profile(ofGroup, topics, start, "", "", Duration.ZERO, Duration.ZERO, false, true),
                 config.outOfRange() != ConsumerConfig.OutOfRange.FAIL,
+                commitsManually,
+                listener,
                 System::nanoTime);
     }
 
     private void leave() {
         PollingMember present = member;
         if (present != null) {
-            member = null;
-            Waits.despiteInterrupt(present::leave);
+            present.requireNoCallback();
+            try {
+                Waits.despiteInterrupt(present::leave);
+            } finally {
+                member = null;
+            }
         }
     }
 
     /**
      * Commits the offsets of all records returned by {@link #poll}, for all claimed partitions. Blocks until the commit
-     * is fsynced on a majority of replicas.
+     * is fsynced on a majority of replicas. A committed offset never decreases: after {@link #commitManually}, a partition
+     * whose position is below it is omitted, and otherwise the commit fails.
      */
     public void commit() {
         Map<TopicPartition, Positions.Commit> commits = new LinkedHashMap<>();
         ownerEpochs.forEach((partition, epoch) -> commits.put(
                 partition,
                 new Positions.Commit(session.position(id(partition)), epoch, session.leaderEpoch(id(partition)), "")));
-        positions.commit(requireGroup(), commits);
-        commits.forEach((partition, commit) -> committed(partition, commit.position()));
+        if (commitsManually) {
+            commits.entrySet()
+                    .removeIf(each -> each.getValue().position() < committedOffsets.getOrDefault(each.getKey(), 0L));
+        }
+        positions.commit(requireGroup(), commits, this::committed);
     }
 
     /** Commits the given offsets, each the next offset to read. The partitions must be claimed. */
@@ -493,8 +640,7 @@ public final class Consumer implements AutoCloseable {
         Map<TopicPartition, Positions.Commit> commits = new LinkedHashMap<>();
         next.forEach(
                 (partition, position) -> commits.put(partition, Positions.Commit.at(position, ownerEpoch(partition))));
-        positions.commit(ofGroup, commits);
-        next.forEach(this::committed);
+        positions.commit(ofGroup, commits, this::committed);
     }
 
     /** Returns the owner epoch of a partition that is read for a group. */
@@ -508,6 +654,7 @@ public final class Consumer implements AutoCloseable {
 
     /** Records that the application has committed a position. */
     void committed(TopicPartition partition, long position) {
+        committedOffsets.replace(partition, position);
         PollingMember present = member;
         if (present != null) {
             present.committed(partition, position);
@@ -539,6 +686,10 @@ public final class Consumer implements AutoCloseable {
     /** Stops fetching and leaves the group, without committing the records of the last poll. */
     @Override
     public void close() {
+        PollingMember present = member;
+        if (present != null) {
+            present.requireNoCallback();
+        }
         try {
             leave();
         } finally {

@@ -1,11 +1,11 @@
 package io.millrace.client;
 
-import io.millrace.client.lanes.Progress;
-import io.millrace.client.member.Duty;
-import io.millrace.client.member.GroupMember;
-import io.millrace.client.member.Standing;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.member.Duty;
+import io.millrace.member.GroupMember;
+import io.millrace.member.Progress;
+import io.millrace.member.Standing;
 import io.millrace.time.Time;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -73,6 +73,7 @@ final class GroupAllotment implements PartitionSource {
         private long confirmedNanos;
 
         private long ownedUntilNanos;
+        private long logStart;
         private boolean isDoubtful;
         private boolean isHeld;
         private boolean hasWarned;
@@ -195,6 +196,11 @@ final class GroupAllotment implements PartitionSource {
         return duties;
     }
 
+    /** Drops the partitions that the member does not own any more. */
+    void dropLost() {
+        dropLost(duties(member.standing()));
+    }
+
     private void dropLost(Map<TopicPartition, Duty> duties) {
         for (Map.Entry<TopicPartition, Share> each : List.copyOf(shares.entrySet())) {
             Duty duty = duties.get(each.getKey());
@@ -221,7 +227,17 @@ final class GroupAllotment implements PartitionSource {
             Progress progress = progress(partition);
             handling.open(partition, progress, progress.position());
             handling.ownedUntil(partition, share.ownedUntilNanos);
-            consumer.seek(partition, progress.position());
+            long position = progress.position();
+            consumer.seek(partition, position);
+            handling.assigned(
+                    partition,
+                    new ClaimedPosition(
+                            position,
+                            share.duty.epoch(),
+                            share.logStart,
+                            consumer.knownEnd(partition),
+                            position,
+                            Math.max(position, share.logStart)));
             share.state = State.READING;
         }
         boolean isHeld = share.state == State.ENDING || share.ownedUntilNanos - sessionNow <= 0;
@@ -348,6 +364,8 @@ final class GroupAllotment implements PartitionSource {
         boolean isStopped = claimed.lostRecords() > 0 && !mayLose;
         handling.open(partition, progress, isStopped ? claimed.lostFrom() : claimed.position());
         consumer.take(group, partition, claimed);
+        share.logStart = claimed.logStart();
+        handling.assigned(partition, claimed);
         if (isStopped) {
             consumer.failAt(partition, claimed.lostFrom(), loss(partition, claimed));
         } else if (claimed.lostRecords() > 0) {
@@ -497,7 +515,7 @@ final class GroupAllotment implements PartitionSource {
             if (!calls.awaitTermination(2 * COMMIT_NANOS, TimeUnit.NANOSECONDS)) {
                 LOG.warn("Timed out waiting for a pending request of group {} during close", group);
             }
-            dropLost(duties(member.standing()));
+            dropLost();
             shares.values().forEach(each -> each.isDoubtful = false);
             Map<TopicPartition, Mark> rest = changed();
             if (!rest.isEmpty()) {
@@ -514,7 +532,7 @@ final class GroupAllotment implements PartitionSource {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            member.leave();
+            member.leave().join();
         }
     }
 

@@ -1,6 +1,6 @@
 package io.millrace.client;
 
-import io.millrace.client.lanes.Progress;
+import io.millrace.member.Progress;
 
 /** The state of record processing that a {@link GroupAllotment} needs for its partitions. */
 interface Handling {
@@ -10,6 +10,9 @@ interface Handling {
      * @param readFrom where reading begins; unfinished records below this offset do not exist any more
      */
     void open(TopicPartition partition, Progress from, long readFrom);
+
+    /** Called after {@link #open}, when the consumer has the partition at this position. */
+    default void assigned(TopicPartition partition, ClaimedPosition claim) {}
 
     /** Starts records of a partition only until this time of the client's clock, unless a later call extends it. */
     void ownedUntil(TopicPartition partition, long nanos);

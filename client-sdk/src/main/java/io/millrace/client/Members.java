@@ -1,17 +1,19 @@
 package io.millrace.client;
 
 import io.millrace.client.cluster.ClusterView;
-import io.millrace.client.consume.PartitionId;
-import io.millrace.client.member.GroupMember;
-import io.millrace.client.member.InProgress;
-import io.millrace.client.member.MemberSettings;
+import io.millrace.client.cluster.CoordinatorSearch;
 import io.millrace.common.Threads;
+import io.millrace.member.GroupMember;
+import io.millrace.member.InProgress;
+import io.millrace.member.MemberSettings;
+import io.millrace.member.PartitionId;
 import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
@@ -52,8 +54,9 @@ record Members(ClusterView cluster, Positions positions, String clientId, Time t
             boolean mayLose,
             Duration commitInterval,
             String name) {
+        ScheduledExecutorService thread = time.timers(1, Threads.named(name + "-member"));
         GroupMember member = new GroupMember(
-                cluster,
+                new CoordinatorSearch(cluster, random),
                 new MemberSettings(
                         profile.group(),
                         profile.topics(),
@@ -64,14 +67,15 @@ record Members(ClusterView cluster, Positions positions, String clientId, Time t
                         (int) profile.session().toMillis(),
                         (int) profile.handover().toMillis(),
                         profile.byLag(),
-                        profile.leavesOnClose(),
-                        cluster.backoff()),
+                        profile.leavesOnClose()),
                 inHand,
                 () -> orders.execute(() -> {}),
-                time,
+                thread,
+                thread,
+                time::nanos,
                 System::nanoTime,
-                random,
-                name + "-member");
+                random);
+        var unused = member.stopped().thenRun(thread::shutdown);
         member.start();
         return new GroupAllotment(
                 profile.group(),

@@ -1,15 +1,25 @@
 package io.millrace.client;
 
-import io.millrace.client.lanes.Progress;
+import io.millrace.member.Progress;
 import java.util.Map;
 import java.util.TreeMap;
 
 /**
  * Tracks finished records for an application that polls. All returned records are finished when the next poll begins,
- * or earlier by a commit. Owned by the consumer's thread.
+ * or earlier by a commit. A partition is in use until the listener knows that it has ended. Owned by the consumer's thread.
  */
 final class PolledHandling implements Handling {
     private final Map<TopicPartition, Long> finished = new TreeMap<>();
+    private final AssignmentNotices notices;
+
+    PolledHandling(AssignmentNotices notices) {
+        this.notices = notices;
+    }
+
+    @Override
+    public void assigned(TopicPartition partition, ClaimedPosition claim) {
+        notices.assign(partition, claim);
+    }
 
     @Override
     public void open(TopicPartition partition, Progress from, long readFrom) {
@@ -25,11 +35,13 @@ final class PolledHandling implements Handling {
     public void ownedUntil(TopicPartition partition, long nanos) {}
 
     @Override
-    public void retire(TopicPartition partition) {}
+    public void retire(TopicPartition partition) {
+        notices.revoke(partition);
+    }
 
     @Override
     public boolean isQuiet(TopicPartition partition) {
-        return true;
+        return !notices.isAnnounced(partition);
     }
 
     @Override
@@ -40,5 +52,6 @@ final class PolledHandling implements Handling {
     @Override
     public void drop(TopicPartition partition) {
         finished.remove(partition);
+        notices.lose(partition);
     }
 }

@@ -16,14 +16,29 @@ final class PollingMember {
 
     private final Consumer consumer;
     private final LongSupplier nanos;
-    private final PolledHandling handling = new PolledHandling();
+    private final boolean commitsManually;
+    private final AssignmentNotices notices;
+    private final PolledHandling handling;
     private final Queue<Runnable> orders = new ConcurrentLinkedQueue<>();
     private final GroupAllotment allotment;
     private boolean isHeld;
 
-    PollingMember(Consumer consumer, Members members, Members.Profile profile, boolean mayLose, LongSupplier nanos) {
+    /** Whether the last poll threw the listener's exception. The next one returns records first, if there are any. */
+    private boolean hasThrown;
+
+    PollingMember(
+            Consumer consumer,
+            Members members,
+            Members.Profile profile,
+            boolean mayLose,
+            boolean commitsManually,
+            AssignmentListener listener,
+            LongSupplier nanos) {
         this.consumer = consumer;
         this.nanos = nanos;
+        this.commitsManually = commitsManually;
+        this.notices = new AssignmentNotices(listener, consumer);
+        this.handling = new PolledHandling(notices);
         this.allotment = members.join(
                 profile,
                 consumer,
@@ -42,7 +57,7 @@ final class PollingMember {
     private void finishAll() {
         for (TopicPartition each : consumer.assignment()) {
             long position = consumer.readTo(each);
-            if (position <= consumer.knownEnd(each)) {
+            if (position <= consumer.knownEnd(each) && notices.isAnnounced(each)) {
                 handling.finish(each, position);
             }
         }
@@ -60,21 +75,49 @@ final class PollingMember {
     }
 
     List<ConsumerRecord> poll(long timeoutNanos, int maxRecords) {
+        requireNoCallback();
         if (isHeld) {
             return consumer.read(timeoutNanos, maxRecords);
         }
-        finishAll();
+        if (!commitsManually) {
+            finishAll();
+        }
         long deadline = nanos.getAsLong() + timeoutNanos;
         while (true) {
             for (Runnable each = orders.poll(); each != null; each = orders.poll()) {
                 each.run();
             }
             long untilNext = allotment.round();
+            if (notices.isDue()) {
+                RuntimeException failure = notices.deliver();
+                if (failure != null) {
+                    return recordsOrThrow(failure, maxRecords);
+                }
+                hasThrown = false;
+                continue; // The calls may have taken long, and have ended partitions that can be released now.
+            }
             long left = Math.max(0, deadline - nanos.getAsLong());
             List<ConsumerRecord> records = read(Math.min(left, untilNext), maxRecords);
             if (!records.isEmpty() || left == 0 || consumer.isWokenUp()) {
                 return records;
             }
+        }
+    }
+
+    private List<ConsumerRecord> recordsOrThrow(RuntimeException failure, int maxRecords) {
+        var unused = allotment.round();
+        List<ConsumerRecord> records = hasThrown ? read(0, maxRecords) : List.of();
+        hasThrown = records.isEmpty();
+        if (hasThrown) {
+            throw failure;
+        }
+        return records;
+    }
+
+    void requireNoCallback() {
+        if (notices.isCallingOnThisThread()) {
+            throw new IllegalStateException(
+                    "an assignment listener must not poll or close its consumer, or change its assignment");
         }
     }
 
@@ -89,7 +132,17 @@ final class PollingMember {
         }
     }
 
+    /** Leaves the group, even if the listener throws. */
     void leave() {
-        allotment.finish();
+        try {
+            allotment.dropLost();
+            consumer.assignment().forEach(notices::revoke);
+            RuntimeException failure = notices.deliver();
+            if (failure != null) {
+                throw failure;
+            }
+        } finally {
+            allotment.finish();
+        }
     }
 }

@@ -19,6 +19,7 @@ import io.millrace.v1.CommitPart;
 import io.millrace.v1.CommitRequest;
 import io.millrace.v1.FetchPositionsRequest;
 import io.millrace.v1.PositionResult;
+import io.millrace.v1.StartPoint;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -29,6 +30,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -70,11 +72,11 @@ public final class Positions {
      */
     public Map<TopicPartition, ClaimedPosition> claim(
             String group, Collection<TopicPartition> partitions, StartAt start) {
-        return claim(group, member, partitions, start);
+        return claim(group, member, partitions, Wire.startPoint(start));
     }
 
     Map<TopicPartition, ClaimedPosition> claim(
-            String group, ByteString memberId, Collection<TopicPartition> partitions, StartAt start) {
+            String group, ByteString memberId, Collection<TopicPartition> partitions, StartPoint start) {
         try {
             Map<TopicPartition, ClaimedPosition> claimed = new TreeMap<>();
             calls.forEachPartition(
@@ -86,7 +88,7 @@ public final class Positions {
                         ClaimRequest.Builder request = ClaimRequest.newBuilder()
                                 .setGroup(group)
                                 .setMemberId(memberId)
-                                .setStart(Wire.startPoint(start));
+                                .setStart(start);
                         parts.forEach(each -> request.addParts(
                                 ClaimPart.newBuilder().setTopic(each.topic()).setPartition(each.partition())));
                         return request.build();
@@ -117,6 +119,11 @@ public final class Positions {
      * @throws FencedException if another consumer has claimed a partition
      */
     public void commit(String group, Map<TopicPartition, Commit> commits) {
+        commit(group, commits, (partition, position) -> {});
+    }
+
+    /** Passes each committed offset to {@code done}, also if another partition fails. */
+    void commit(String group, Map<TopicPartition, Commit> commits, ObjLongConsumer<TopicPartition> done) {
         try {
             calls.forEachPartition(
                     commits.entrySet(),
@@ -126,7 +133,7 @@ public final class Positions {
                     parts -> commitRequest(group, parts),
                     response -> response.getResultsList(),
                     result -> result.hasError() ? FaultCodec.decode(result.getError()) : null,
-                    (part, result) -> {},
+                    (part, result) -> done.accept(part.getKey(), part.getValue().position()),
                     timeoutNanos);
         } catch (FaultException e) {
             throw Failures.of(e);

@@ -1,26 +1,21 @@
 package io.millrace.client;
 
 import io.millrace.client.cluster.ClusterView;
-import io.millrace.client.cluster.TopicImage;
-import io.millrace.client.lanes.Progress;
-import java.util.List;
+import io.millrace.member.Progress;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /** All partitions of some topics, without a group. Added partitions are read from their start. Nothing is committed. */
 final class WholeTopics implements PartitionSource {
-    private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long MAX_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final ClusterView cluster;
     private final Consumer consumer;
     private final WorkQueue queue;
-    private final List<String> topics;
+    private final AddedPartitions added;
     private final long intervalNanos;
     private final LongSupplier nanos;
     private long nextNanos;
-    private long nextRefreshNanos;
     private volatile long lag;
 
     WholeTopics(
@@ -31,14 +26,14 @@ final class WholeTopics implements PartitionSource {
             StartAt start,
             long intervalNanos,
             LongSupplier nanos) {
-        this.cluster = cluster;
         this.consumer = consumer;
         this.queue = queue;
-        this.topics = partitions.stream().map(TopicPartition::topic).distinct().toList();
+        this.added = new AddedPartitions(
+                cluster,
+                partitions.stream().map(TopicPartition::topic).distinct().toList());
         this.intervalNanos = Math.min(intervalNanos, MAX_INTERVAL_NANOS);
         this.nanos = nanos;
         this.nextNanos = nanos.getAsLong();
-        this.nextRefreshNanos = nextNanos + REFRESH_NANOS;
         consumer.assign(partitions);
         consumer.seekTo(partitions, start);
         partitions.forEach(this::open);
@@ -54,7 +49,10 @@ final class WholeTopics implements PartitionSource {
         long now = nanos.getAsLong();
         if (now - nextNanos >= 0) {
             nextNanos = now + intervalNanos;
-            addNewPartitions(now);
+            for (TopicPartition each : added.beside(consumer.assignment())) {
+                consumer.add(each);
+                open(each);
+            }
             lag = consumer.assignment().stream()
                     .mapToLong(each -> Math.max(
                             0,
@@ -64,23 +62,6 @@ final class WholeTopics implements PartitionSource {
                     .sum();
         }
         return nextNanos - now;
-    }
-
-    private void addNewPartitions(long now) {
-        if (now - nextRefreshNanos >= 0) {
-            nextRefreshNanos = now + REFRESH_NANOS;
-            topics.forEach(cluster::refresh);
-        }
-        Set<TopicPartition> known = consumer.assignment();
-        for (String topic : topics) {
-            TopicImage image = cluster.cached(topic);
-            for (TopicPartition each : image == null ? known : Consumer.partitionsIn(image)) {
-                if (!known.contains(each)) {
-                    consumer.add(each);
-                    open(each);
-                }
-            }
-        }
     }
 
     @Override

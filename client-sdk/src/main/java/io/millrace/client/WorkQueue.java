@@ -1,15 +1,15 @@
 package io.millrace.client;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.millrace.client.consume.PartitionId;
 import io.millrace.client.lanes.Capacity;
 import io.millrace.client.lanes.Item;
 import io.millrace.client.lanes.Lanes;
 import io.millrace.client.lanes.ParkedLane;
 import io.millrace.client.lanes.Poison;
-import io.millrace.client.lanes.Progress;
 import io.millrace.client.lanes.Track;
-import io.millrace.client.member.InProgress;
+import io.millrace.member.InProgress;
+import io.millrace.member.PartitionId;
+import io.millrace.member.Progress;
 import io.millrace.time.Time;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -13,9 +13,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.IntStream;
@@ -25,7 +27,8 @@ import org.junit.jupiter.api.Timeout;
 /**
  * Polling members of a group under random appends, trims, elections, added partitions, seeks, commits, fences and crashes.
  * No member misses a record without an error, no error is false, no commit passes a record that was neither processed nor
- * skipped by a seek, and the group reaches the end.
+ * skipped by a seek, and the group reaches the end. Some members commit manually, and their listeners can throw: "assigned"
+ * alternates with "revoked" or "lost", and records come only between them.
  */
 @Timeout(120)
 class ConsumerModelTest {
@@ -43,14 +46,56 @@ class ConsumerModelTest {
         }
     }
 
-    private static final class Member {
+    private static final class ListenerException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    private static final class Member implements AssignmentListener {
         private final Consumer consumer;
+        private final Set<TopicPartition> owned = new HashSet<>();
+
+        /** The number of further calls of the listener that throw. */
+        private int failures;
 
         /** The records of the last poll, which count as processed at the next poll or commit. */
         private final List<ConsumerRecord> returned = new ArrayList<>();
 
         Member(Consumer consumer) {
             this.consumer = consumer;
+        }
+
+        private void mayFail() {
+            if (failures > 0) {
+                failures--;
+                throw new ListenerException();
+            }
+        }
+
+        @Override
+        public void assigned(Map<TopicPartition, ClaimedPosition> partitions) {
+            assertThat(owned).doesNotContainAnyElementsOf(partitions.keySet());
+            partitions.forEach((partition, claim) ->
+                    assertThat(consumer.ownerEpoch(partition)).isEqualTo(claim.ownerEpoch()));
+            mayFail();
+            owned.addAll(partitions.keySet());
+        }
+
+        @Override
+        public void revoked(Set<TopicPartition> partitions) {
+            assertThat(consumer.assignment()).containsAll(partitions);
+            end(partitions);
+        }
+
+        @Override
+        public void lost(Set<TopicPartition> partitions) {
+            assertThat(consumer.assignment()).doesNotContainAnyElementsOf(partitions);
+            end(partitions);
+        }
+
+        private void end(Set<TopicPartition> partitions) {
+            assertThat(owned).containsAll(partitions);
+            mayFail();
+            owned.removeAll(partitions);
         }
     }
 
@@ -96,6 +141,7 @@ class ConsumerModelTest {
                 case 14, 15 -> seek(member, partition);
                 case 16, 17 -> seekBeyondTheEndAndBack(member, partition);
                 case 18, 19 -> commit(member);
+                case 20 -> member.failures = random.nextInt(1, 4);
                 default -> poll(member, random.nextInt(3) > 0);
             }
             assertThat(violations).isEmpty();
@@ -125,8 +171,13 @@ class ConsumerModelTest {
                         .prefetchBytes(64 << 10)
                         .fetchBytes(1 << random.nextInt(10, 16))
                         .build());
+                Member member = new Member(consumer);
+                if (random.nextInt(3) == 0) {
+                    consumer.commitManually();
+                }
+                consumer.listen(member);
                 consumer.join("g", StartAt.start(), "t");
-                members.add(new Member(consumer));
+                members.add(member);
             }
         }
 
@@ -135,12 +186,18 @@ class ConsumerModelTest {
             if (random.nextBoolean()) {
                 Thread.currentThread().interrupt();
             }
-            member.consumer.close();
+            close(member);
             Thread.interrupted();
             members.remove(member);
             if (members.isEmpty()) {
                 join();
             }
+        }
+
+        private static void close(Member member) {
+            member.failures = 0;
+            member.consumer.close();
+            assertThat(member.owned).isEmpty();
         }
 
         private void fence() {
@@ -229,6 +286,8 @@ class ConsumerModelTest {
             Map<TopicPartition, Place> before = places(member);
             try {
                 member.returned.addAll(member.consumer.poll(Duration.ofMillis(2)));
+            } catch (ListenerException e) {
+                return;
             } catch (OffsetOutOfRangeException e) {
                 TopicPartition partition = e.topicPartition();
                 long position = member.consumer.position(partition);
@@ -243,6 +302,7 @@ class ConsumerModelTest {
             Map<TopicPartition, Long> last = new HashMap<>();
             for (ConsumerRecord record : member.returned) {
                 TopicPartition partition = record.topicPartition();
+                assertThat(member.owned).contains(partition);
                 Long previous = last.put(partition, record.offset());
                 Place place = before.get(partition);
                 if (previous != null) {
@@ -269,7 +329,7 @@ class ConsumerModelTest {
                         return IntStream.range(0, cluster.partitions()).allMatch(this::isRead);
                     });
             members.forEach(member -> poll(member, true));
-            members.forEach(member -> member.consumer.close());
+            members.forEach(Run::close);
             assertThat(violations).isEmpty();
         }
 

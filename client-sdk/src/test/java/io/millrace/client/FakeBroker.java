@@ -644,8 +644,12 @@ final class FakeBroker implements AutoCloseable {
                     try {
                         checkLeader(each.getTopic(), each.getPartition());
                         FakePartition partition = partition(each.getTopic(), each.getPartition());
+                        if (each.getPoint().hasOffset()) {
+                            var unused = partition.read(each.getPoint().getOffset(), 1); // This checks the bounds.
+                        }
                         response.addAnswers(OffsetAnswer.newBuilder()
                                 .setOffset(resolve(partition, each.getPoint()))
+                                .setLeaderEpoch(partition.lastEpoch())
                                 .setLogStart(partition.logStart())
                                 .setLogEnd(partition.logEnd()));
                     } catch (FaultException e) {
@@ -701,10 +705,20 @@ final class FakeBroker implements AutoCloseable {
                 checkId(part.getTopic(), part.getTopicId());
                 checkFence(part);
                 FakePartition partition = partition(part.getTopic(), part.getPartition());
-                result.setLogStart(partition.logStart()).setLogEnd(partition.logEnd());
+                result.setLogStart(partition.logStart())
+                        .setLogEnd(partition.logEnd())
+                        .setLastStableOffset(partition.logEnd());
+                if (left > 0
+                        && part.hasLastEpoch()
+                        && part.getLastEpoch()
+                                < state.leader(part.getTopic(), part.getPartition())
+                                        .epoch()) {
+                    partition.checkEpoch(part.getLastEpoch(), part.getOffset());
+                }
                 byte[] batches =
                         left > 0 ? partition.read(part.getOffset(), Math.min(left, part.getMaxBytes())) : new byte[0];
                 if (batches.length == 0) {
+                    response.addResults(result);
                     continue;
                 }
                 left -= batches.length;

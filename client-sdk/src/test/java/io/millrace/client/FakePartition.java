@@ -1,7 +1,9 @@
 package io.millrace.client;
 
+import com.google.protobuf.ByteString;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.record.BatchFilter;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchReader;
 import io.millrace.record.BatchValidator;
@@ -13,11 +15,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /** A partition of the {@link FakeBroker}: batches in a list, and the rules of idempotence of the real one. Used under the broker's lock. */
 final class FakePartition {
     private final List<Stored> batches = new ArrayList<>();
     private final Map<Long, Producer> producers = new HashMap<>();
+    /** The first offset of each leader epoch that has records. */
+    private final TreeMap<Integer, Long> epochs = new TreeMap<>();
+
     private long logStart;
     private long logEnd;
     private long shownEnd = Long.MAX_VALUE;
@@ -74,6 +80,7 @@ final class FakePartition {
         BatchHeader.writeOffsetAndEpoch(batch, 0, logEnd, leaderEpoch);
         BatchHeader stamped = BatchHeader.read(batch, 0);
         batches.add(new Stored(stamped, bytes));
+        epochs.putIfAbsent(leaderEpoch, logEnd);
         logEnd = stamped.lastOffset() + 1;
         if (header.isIdempotent()) {
             Producer state = producers.get(header.producerId());
@@ -182,5 +189,38 @@ final class FakePartition {
 
     long logEnd() {
         return logEnd;
+    }
+
+    /** Returns the epoch of the last batch; -1: there is none. */
+    int lastEpoch() {
+        return epochs.isEmpty() ? -1 : epochs.lastKey();
+    }
+
+    /** Replaces a batch by one without records, as for a marker, or an aborted or compacted batch. */
+    void empty(int index) {
+        BatchHeader old = batches.get(index).header();
+        ByteBuffer gap = BatchFilter.gap(old.baseOffset(), old.lastOffset(), old.partitionLeaderEpoch());
+        byte[] bytes = ByteString.copyFrom(gap).toByteArray();
+        batches.set(index, new Stored(BatchHeader.read(ByteBuffer.wrap(bytes), 0), bytes));
+    }
+
+    /** Loses the batches from this base offset on. */
+    void truncate(long offset) {
+        batches.removeIf(each -> each.header().baseOffset() >= offset);
+        epochs.values().removeIf(first -> first >= offset);
+        logEnd = offset;
+    }
+
+    /** Throws if a past epoch ends before this offset. */
+    void checkEpoch(int epoch, long offset) {
+        long end = epochs.tailMap(epoch, false).values().stream().findFirst().orElse(logEnd);
+        if (offset > end) {
+            throw Fault.of(
+                            ErrorCode.OFFSET_OUT_OF_RANGE,
+                            "",
+                            "truncated",
+                            new Fault.OffsetRange(logStart, logEnd, end, offset))
+                    .asException();
+        }
     }
 }

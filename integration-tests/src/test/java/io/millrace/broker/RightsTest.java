@@ -115,6 +115,7 @@ final class RightsTest {
         all.put("MoveTopic", "{topic: 'NAME', shard: 1}");
         all.put("Fetch", "{parts: [{topic: 'NAME'}]}");
         all.put("Subscribe", "{topic: 'NAME'}");
+        all.put("Read", "{base: {topic: 'NAME'}}");
         all.put("Search", "{topic: 'NAME'}");
         all.put("ListOffsets", "{queries: [{topic: 'NAME'}]}");
         all.put("Join", "{hello: {group: 'NAME', member_id: " + ID + ", topics: ['NAME']}}");

@@ -44,6 +44,16 @@ public record Fault(
         return code == ErrorCode.OFFSET_OUT_OF_RANGE && detail instanceof OffsetRange range && range.logEnd() < offset;
     }
 
+    /** Returns whether the record at this offset has expired. */
+    public boolean startsAfter(long offset) {
+        return detail instanceof OffsetRange range && range.logStart() > offset && !isTruncationAt(offset);
+    }
+
+    /** Returns whether the log has lost the records before this offset, so that new records can have their offsets. */
+    public boolean isTruncationAt(long offset) {
+        return detail instanceof OffsetRange range && range.lostFrom() < range.lostTo() && range.lostTo() == offset;
+    }
+
     /** Additional data of an error. */
     public sealed interface Detail permits LimitHit, OffsetRange, Owner, CorruptRange, Leader {}
 

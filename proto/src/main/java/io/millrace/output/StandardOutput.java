@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +18,14 @@ import org.jspecify.annotations.Nullable;
 public final class StandardOutput extends OutputStream {
     private static final int FILE_TYPE = 0xF000;
     private static final int PIPE = 0x1000;
+    private static final int REGULAR = 0x8000;
     private static final int SOCKET = 0xC000;
 
     private final OutputStream out;
     private final BooleanSupplier isPipe;
     private volatile @Nullable IOException failure;
 
-    /** @param isPipe called after a failed write: returns whether another process reads the output */
+    /** @param isPipe returns whether another process reads the output */
     public StandardOutput(OutputStream out, BooleanSupplier isPipe) {
         this.out = out;
         this.isPipe = isPipe;
@@ -31,16 +33,33 @@ public final class StandardOutput extends OutputStream {
 
     /** Returns the standard output of this process. */
     public static StandardOutput ofProcess() {
-        return new StandardOutput(new FileOutputStream(FileDescriptor.out), StandardOutput::isPipe);
+        return new StandardOutput(
+                new FileOutputStream(FileDescriptor.out),
+                () -> Set.of(PIPE, SOCKET).contains(fileType()));
     }
 
-    /** Checks the type of the file, since the text of the error depends on the locale. */
-    private static boolean isPipe() {
+    /** Returns the type of the output, or 0 if it is unknown. The text of an error would depend on the locale. */
+    private static int fileType() {
         try {
-            int type = (int) Files.getAttribute(Path.of("/dev/fd/1"), "unix:mode") & FILE_TYPE;
-            return type == PIPE || type == SOCKET;
+            return (int) Files.getAttribute(Path.of("/dev/fd/1"), "unix:mode") & FILE_TYPE;
         } catch (IOException | RuntimeException e) {
-            return false;
+            return 0;
+        }
+    }
+
+    /** Returns whether another process reads the output. */
+    public boolean isPipe() {
+        return isPipe.getAsBoolean();
+    }
+
+    /** Fsyncs the output if it is a regular file. */
+    public void sync() throws IOException {
+        if (out instanceof FileOutputStream file && fileType() == REGULAR) {
+            try {
+                file.getFD().sync();
+            } catch (IOException e) {
+                throw failed(e);
+            }
         }
     }
 

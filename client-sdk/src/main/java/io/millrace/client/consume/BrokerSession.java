@@ -1,5 +1,6 @@
 package io.millrace.client.consume;
 
+import io.millrace.member.PartitionId;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchSessionStep;

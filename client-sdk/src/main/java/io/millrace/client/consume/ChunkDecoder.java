@@ -2,17 +2,19 @@ package io.millrace.client.consume;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.member.PartitionId;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchReader;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
+import io.millrace.replay.Span;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes fetched batches into records, as many at a time as are requested. It copies each value once, from the array
- * that the network has filled. It verifies the CRC of each batch again. It never returns control batches and records
- * below the position. Owned by the polling thread.
+ * that the network has filled. It verifies the CRC of each batch again. It never returns control batches, or records
+ * below the position or from the stop on. Owned by the polling thread.
  */
 final class ChunkDecoder {
     private BatchReader reader = new BatchReader(DecodeLimits.DEFAULT);
@@ -61,8 +63,7 @@ final class ChunkDecoder {
 
     /**
      * Delivers at most {@code max} records, starting at {@code position}, and stops when they have {@code maxBytes}.
-     * After a fault, the chunk delivers no more
-     * records.
+     * After a fault, the chunk delivers no more records.
      */
     Progress decode(long position, int max, long maxBytes, RecordSink sink) {
         FetchedChunk from = chunk;
@@ -71,6 +72,8 @@ final class ChunkDecoder {
             return new Progress(0, 0, position, -1, true, null);
         }
         PartitionId id = from.partition().id();
+        Span span = from.partition().span();
+        long stop = span.stop();
         long next = position;
         int epoch = -1;
         int count = 0;
@@ -79,16 +82,21 @@ final class ChunkDecoder {
             while (count < max && decodedBytes < maxBytes) {
                 BatchHeader current = batch;
                 if (current == null) {
-                    if (nextBatch >= bytes.limit()) {
-                        return new Progress(count, decodedBytes, Math.max(next, from.endOffset()), epoch, true, null);
+                    if (nextBatch >= bytes.limit() || next >= stop) {
+                        return new Progress(count, decodedBytes, next, epoch, true, null);
                     }
-                    current = openBatch(bytes, next);
-                    if (current == null) {
-                        continue;
+                    current = BatchHeader.read(bytes, nextBatch);
+                    if (span.isReplacedBy(current)) {
+                        return new Progress(count, decodedBytes, next, epoch, true, span.lostFrom(id.topic(), next));
                     }
+                    openBatch(bytes, current, next, stop);
                 }
                 epoch = current.partitionLeaderEpoch();
-                while (count < max && decodedBytes < maxBytes && reader.next()) {
+                while (batch != null
+                        && count < max
+                        && decodedBytes < maxBytes
+                        && reader.next()
+                        && reader.offset() < stop) {
                     long offset = reader.offset();
                     if (offset >= next) {
                         sink.record(
@@ -106,7 +114,7 @@ final class ChunkDecoder {
                     }
                 }
                 if (count < max && decodedBytes < maxBytes) {
-                    next = Math.max(next, current.lastOffset() + 1);
+                    next = Math.max(next, Math.min(stop, current.lastOffset() + 1));
                     batch = null;
                 }
             }
@@ -116,18 +124,19 @@ final class ChunkDecoder {
         }
     }
 
-    /** Opens the next batch; {@code null}: it has no records to deliver. */
-    private @Nullable BatchHeader openBatch(ByteBuffer bytes, long position) {
-        BatchHeader header = BatchHeader.read(bytes, nextBatch);
+    /** Opens the next batch, or passes it if it has no records to deliver. */
+    private void openBatch(ByteBuffer bytes, BatchHeader header, long position, long stop) {
         int at = nextBatch;
         nextBatch += header.sizeInBytes();
-        if (header.lastOffset() < position || header.isControl() || header.recordCount() == 0) {
-            return null;
+        if (header.lastOffset() < position
+                || header.baseOffset() >= stop
+                || header.isControl()
+                || header.recordCount() == 0) {
+            return;
         }
         batch = header;
         reader.open(bytes, at);
         memoryBytes = BatchReader.memoryBytes(bytes, at, DecodeLimits.DEFAULT);
-        return header;
     }
 
     private Fault damaged(PartitionId id, long position, InvalidBatchException e) {

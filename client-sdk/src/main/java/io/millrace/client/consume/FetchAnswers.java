@@ -6,6 +6,7 @@ import io.millrace.client.transport.SharedBytes;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
+import io.millrace.member.PartitionId;
 import io.millrace.protocol.MessageArrays;
 import io.millrace.record.Batches;
 import io.millrace.record.InvalidBatchException;
@@ -48,10 +49,19 @@ record FetchAnswers(
         Map<Integer, FetchResult> results = new HashMap<>();
         response.getResultsList().forEach(each -> results.put(each.getPart(), each));
         Answer answer = new Answer(arrays);
+        // A broker does not check the epochs of the parts for which a response has no room.
+        boolean hasRoom =
+                results.values().stream().allMatch(each -> each.getBatches().isEmpty());
         for (FetchLane.Part part : asked.parts()) {
             if (part.life() == part.partition().life()) {
                 part.partition().answered();
-                take(lane, part.partition(), results.get(part.slot()), answer, now);
+                FetchResult result = results.get(part.slot());
+                if (result != null
+                        && !result.hasError()
+                        && (hasRoom || !result.getBatches().isEmpty())) {
+                    part.partition().checked();
+                }
+                take(lane, part.partition(), result, answer, now);
             }
         }
     }
@@ -61,6 +71,9 @@ record FetchAnswers(
             partition.nothingNew();
         } else if (result.hasError()) {
             onFault(lane, partition, cluster.unlessRenewing(lane.broker(), FaultCodec.decode(result.getError())), now);
+        } else if (result.getBatches().isEmpty()
+                && partition.span().isCutAt(result.getLogEnd(), partition.fetchOffset())) {
+            onMissingEnd(lane, partition, now);
         } else if (result.getBatches().isEmpty()) {
             if (result.hasReadReplica()) {
                 partition.readFrom(new BrokerAddress(
@@ -80,7 +93,7 @@ record FetchAnswers(
                 }
                 partition.fetched(end, epoch, result.getLogEnd(), now);
                 answer.add(batches);
-                prefetched.add(new FetchedChunk(partition, partition.life(), batches, end, null, answer));
+                prefetched.add(new FetchedChunk(partition, partition.life(), batches, null, answer));
             } catch (InvalidBatchException e) {
                 long at = partition.fetchOffset();
                 onFault(
@@ -100,15 +113,17 @@ record FetchAnswers(
         PartitionId id = partition.id();
         if (partition.isAtStart()
                 && fault.detail() instanceof Fault.OffsetRange range
-                && range.logStart() > partition.fetchOffset()) {
+                && fault.startsAfter(partition.fetchOffset())) {
             partition.seekToStart(range.logStart());
+        } else if (partition.fetchOffset() >= partition.span().stop() && fault.startsAfter(partition.fetchOffset())) {
+            partition.checked(); // Only records after the replay have expired.
         } else if (isOldNews(partition, fault, now)) {
             cluster.onNotLeader(id.topic(), id.partition(), lane.broker(), fault);
             tryLater(partition, fault, now);
         } else if (fault.code() == ErrorCode.OFFSET_OUT_OF_RANGE
                 && settings.outOfRange() != FetchSettings.OutOfRange.FAIL
                 && fault.detail() instanceof Fault.OffsetRange range) {
-            long to = isTruncation(partition, fault)
+            long to = fault.isTruncationAt(partition.fetchOffset())
                     ? Math.min(range.lostFrom(), partition.position())
                     : settings.outOfRange() == FetchSettings.OutOfRange.START ? range.logStart() : range.logEnd();
             LOG.warn(
@@ -128,9 +143,29 @@ record FetchAnswers(
             Fault named = fault.code() == ErrorCode.OFFSET_OUT_OF_RANGE
                     ? new Fault(fault.code(), fault.message(), id.toString(), fault.effect(), fault.detail())
                     : fault;
-            prefetched.add(new FetchedChunk(partition, partition.life(), null, partition.fetchOffset(), named, null));
-            // Marks the partition as requested, so that it is not fetched again until the fault is reported.
-            partition.asked(lane.broker(), lane.leads(cluster, id), now);
+            report(lane, partition, named, now);
+        }
+    }
+
+    /** Makes a poll throw the fault after the records that were fetched before it. */
+    private void report(FetchLane lane, PartitionFetch partition, Fault fault, long now) {
+        prefetched.add(new FetchedChunk(partition, partition.life(), null, fault, null));
+        // Marks the partition as requested, so that it is not fetched again until the fault is reported.
+        partition.asked(lane.broker(), lane.leads(cluster, partition.id()), now);
+    }
+
+    /** The log ends before the stop. A follower or a former leader can lack these records, but not for long. */
+    private void onMissingEnd(FetchLane lane, PartitionFetch partition, long now) {
+        PartitionId id = partition.id();
+        if (partition.lastingTrouble(now, OLD_NEWS_NANOS) != null) {
+            report(lane, partition, partition.span().lostFrom(id.topic(), partition.fetchOffset()), now);
+        } else {
+            Fault behind = Fault.of(
+                    ErrorCode.SHARD_UNAVAILABLE,
+                    id.toString(),
+                    "the log of broker " + lane.broker() + " ends before the end of the replay");
+            cluster.onNotLeader(id.topic(), id.partition(), lane.broker(), behind);
+            tryLater(partition, behind, now);
         }
     }
 
@@ -145,16 +180,9 @@ record FetchAnswers(
      */
     private static boolean isOldNews(PartitionFetch partition, Fault fault, long now) {
         return fault.endsBefore(partition.fetchOffset())
-                && !isTruncation(partition, fault)
+                && !fault.isTruncationAt(partition.fetchOffset())
                 && partition.fetchOffset() <= partition.logEnd()
                 && partition.lastingTrouble(now, OLD_NEWS_NANOS) == null;
-    }
-
-    /** Returns whether the partition has lost the records that were fetched last. */
-    private static boolean isTruncation(PartitionFetch partition, Fault fault) {
-        return fault.detail() instanceof Fault.OffsetRange range
-                && range.lostFrom() < range.lostTo()
-                && range.lostTo() == partition.fetchOffset();
     }
 
     /** Processes requests that get no response, because their stream has ended. */

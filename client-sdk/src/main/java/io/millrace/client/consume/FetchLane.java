@@ -6,6 +6,7 @@ import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.TalkStream;
 import io.millrace.client.transport.Unanswered;
 import io.millrace.error.FaultException;
+import io.millrace.member.PartitionId;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchSessionStep;

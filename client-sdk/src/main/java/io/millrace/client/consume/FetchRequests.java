@@ -7,6 +7,7 @@ import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.TalkStream;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.member.PartitionId;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;

@@ -1,15 +1,19 @@
 package io.millrace.client.consume;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.ByteString;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.transport.TalkStream;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.member.PartitionId;
 import io.millrace.protocol.MessageArrays;
+import io.millrace.replay.Span;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.GroupFence;
+import io.millrace.v1.Mark;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +64,9 @@ public final class FetchSession implements AutoCloseable {
 
     @GuardedBy("lock")
     private boolean wokenUp;
+
+    @GuardedBy("lock")
+    private boolean awaitsEnd;
 
     @GuardedBy("lock")
     private boolean closed;
@@ -116,26 +123,58 @@ public final class FetchSession implements AutoCloseable {
     }
 
     /**
-     * Starts reading a partition at an offset. If the partition is being read already, this replaces its state.
+     * Starts reading a partition. If it is being read already, this replaces its state.
      *
+     * @param replayedTopicId null outside a replay
      * @param logEnd -1: unknown
      */
-    public void add(PartitionId id, long position, long logEnd, @Nullable GroupFence fence) {
+    public void add(
+            PartitionId id, @Nullable ByteString replayedTopicId, Span span, long logEnd, @Nullable GroupFence fence) {
         lock.lock();
         try {
             remove(id);
-            partitions.put(id, new PartitionFetch(id, fence, position, logEnd));
+            partitions.put(id, new PartitionFetch(id, replayedTopicId, span, fence, logEnd));
         } finally {
             lock.unlock();
         }
     }
 
-    /** Starts reading a partition at its log start, which the first response shows. */
-    public void addAtStart(PartitionId id) {
+    /** Returns how far the partitions are from the ends of their spans. */
+    public Distance distance() {
         lock.lock();
         try {
-            add(id, 0, -1, null);
-            of(id).seekToStart(0);
+            return Distance.of(partitions.values());
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns the position of a partition, with the epoch that shows a later truncation. */
+    public Mark mark(PartitionId id) {
+        lock.lock();
+        try {
+            return of(id).mark();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Returns the ID of the topic to which the position belongs; {@code current} if no request has named one. */
+    public ByteString topicId(PartitionId id, ByteString current) {
+        lock.lock();
+        try {
+            return of(id).topicId(current);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** While a partition is suspended, it is not fetched, and {@link #poll} neither returns its records nor its failure. */
+    public void suspend(PartitionId id, boolean on) {
+        lock.lock();
+        try {
+            of(id).suspend(on);
+            mayHaveFailure = true;
         } finally {
             lock.unlock();
         }
@@ -221,10 +260,11 @@ public final class FetchSession implements AutoCloseable {
         }
     }
 
-    public void seek(PartitionId id, long offset) {
+    /** @param topicId of the topic to which the mark belongs; empty: the one that has the name now */
+    public void seek(PartitionId id, Mark mark, ByteString topicId) {
         lock.lock();
         try {
-            of(id).seek(offset);
+            of(id).seek(mark, topicId);
             prefetched.drop(of(id));
         } finally {
             lock.unlock();
@@ -259,7 +299,7 @@ public final class FetchSession implements AutoCloseable {
         }
     }
 
-    /** Returns the leader epoch of the last delivered record; -1: none. */
+    /** Returns the leader epoch of the batch before the position; -1: unknown. */
     public int leaderEpoch(PartitionId id) {
         lock.lock();
         try {
@@ -284,6 +324,16 @@ public final class FetchSession implements AutoCloseable {
         lock.lock();
         try {
             return of(id).trouble();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Sets whether a poll stops waiting when all partitions have reached the ends of their spans. */
+    public void awaitEnd(boolean on) {
+        lock.lock();
+        try {
+            awaitsEnd = on;
         } finally {
             lock.unlock();
         }
@@ -344,11 +394,7 @@ public final class FetchSession implements AutoCloseable {
             if (turn.chunk().isStale()) {
                 return; // A response has reset the position meanwhile.
             }
-            if (progress.leaderEpoch() >= 0) {
-                partition.handedOut(progress.position(), progress.leaderEpoch());
-            } else {
-                partition.skippedTo(progress.position());
-            }
+            partition.advance(progress.position(), progress.leaderEpoch());
             if (progress.fault() != null) {
                 fail(partition, progress.fault());
             }
@@ -385,7 +431,9 @@ public final class FetchSession implements AutoCloseable {
                 hasThrown = false;
                 throwOnce(failure());
                 throwOnce(lastingTrouble(now));
-                if (wokenUp || deadline - now <= 0) {
+                if (wokenUp
+                        || deadline - now <= 0
+                        || (awaitsEnd && partitions.values().stream().allMatch(PartitionFetch::hasReachedEnd))) {
                     wokenUp = false;
                     return null;
                 }
@@ -464,7 +512,7 @@ public final class FetchSession implements AutoCloseable {
     private @Nullable Fault failure() {
         if (mayHaveFailure) {
             for (PartitionFetch each : partitions.values()) {
-                if (each.failure() != null) {
+                if (each.failure() != null && !each.isSuspended()) {
                     return each.failure();
                 }
             }

@@ -9,14 +9,12 @@ import org.jspecify.annotations.Nullable;
  * buffer must not change until the chunk is {@link #drop}ped.
  *
  * @param life the life of the partition at the time of the request
- * @param endOffset the offset after the last batch
  * @param answer the response that contains the batches; null: there are none
  */
 record FetchedChunk(
         PartitionFetch partition,
         long life,
         @Nullable ByteBuffer batches,
-        long endOffset,
         @Nullable Fault fault,
         @Nullable Answer answer) {
 

@@ -3,7 +3,11 @@ package io.millrace.client.consume;
 import com.google.protobuf.ByteString;
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.error.Fault;
+import io.millrace.member.PartitionId;
+import io.millrace.replay.Bookmarks;
+import io.millrace.replay.Span;
 import io.millrace.v1.GroupFence;
+import io.millrace.v1.Mark;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +25,11 @@ final class PartitionFetch {
 
     private final PartitionId id;
     private final @Nullable GroupFence fence;
+    private final Span span;
+
+    /** The topic of a replay, which a seek does not change; null outside a replay. */
+    private final @Nullable ByteString replayedTopicId;
+
     private long life;
 
     /** The next offset to deliver. */
@@ -40,6 +49,12 @@ final class PartitionFetch {
 
     /** Whether records are kept from the reader, although they were fetched. */
     private boolean held;
+
+    /** Whether the reader does not know of the partition yet. It is not fetched, and reports no failure. */
+    private boolean suspended;
+
+    /** Whether the position must be accepted by a broker before it counts as the end of a replay. */
+    private boolean unchecked;
 
     /** Whether its chunks were discarded to make room. It is fetched again when the reader wants its records. */
     private boolean evicted;
@@ -67,12 +82,39 @@ final class PartitionFetch {
     private long logEnd = -1;
     private int leaderEpoch = -1;
 
-    PartitionFetch(PartitionId id, @Nullable GroupFence fence, long position, long logEnd) {
-        this.logEnd = logEnd;
+    PartitionFetch(
+            PartitionId id, @Nullable ByteString replayedTopicId, Span span, @Nullable GroupFence fence, long logEnd) {
         this.id = id;
+        this.replayedTopicId = replayedTopicId;
+        this.topicId = replayedTopicId;
+        this.span = span;
         this.fence = fence;
-        this.position = position;
+        this.logEnd = logEnd;
+        this.position = span.from().getNext();
         this.fetchOffset = position;
+        this.leaderEpoch = Bookmarks.epoch(span.from());
+        this.fetchedEpoch = leaderEpoch;
+        this.atStart = span.isFromStart();
+        this.unchecked = span.needsFetch();
+        this.caughtUp = replayedTopicId != null && hasReachedEnd();
+    }
+
+    Span span() {
+        return span;
+    }
+
+    /** Returns whether a replay is caught up in this partition. */
+    boolean hasReachedEnd() {
+        return position >= span.to().getNext() && !unchecked;
+    }
+
+    /** Called when a broker has accepted the position. */
+    void checked() {
+        unchecked = false;
+    }
+
+    Mark mark() {
+        return atStart ? Bookmarks.START : Bookmarks.mark(position, leaderEpoch);
     }
 
     PartitionId id() {
@@ -100,23 +142,37 @@ final class PartitionFetch {
         return fetchedEpoch;
     }
 
+    /**
+     * Moves to a mark, at most to the stop.
+     *
+     * @param ofTopic the ID of the topic to which the mark belongs; empty: the one that has the name now
+     */
+    void seek(Mark mark, ByteString ofTopic) {
+        seek(mark.getNext());
+        leaderEpoch = Bookmarks.epoch(mark);
+        fetchedEpoch = leaderEpoch;
+        atStart = !mark.hasNext() && position < span.stop();
+        topicId = replayedTopicId != null || ofTopic.isEmpty() ? replayedTopicId : ofTopic;
+    }
+
+    /** Moves to an offset of the same topic, at most to the stop. */
     void seek(long offset) {
-        position = offset;
+        position = Math.min(offset, span.stop());
+        leaderEpoch = -1;
         rewind();
         failures = 0;
         waiting = false;
         failure = null;
         trouble = null;
-        leaderEpoch = -1;
         atStart = false;
-        topicId = null;
+        unchecked = false;
     }
 
     /** Makes the next request begin at the position. All that was fetched or requested becomes stale. */
     private void rewind() {
         life++;
         fetchOffset = position;
-        fetchedEpoch = -1;
+        fetchedEpoch = leaderEpoch;
         requested = false;
         caughtUp = false;
     }
@@ -124,7 +180,7 @@ final class PartitionFetch {
     /** Seeks to the log start, as far as it is known. */
     void seekToStart(long logStart) {
         seek(logStart);
-        atStart = true;
+        atStart = position < span.stop();
     }
 
     boolean isAtStart() {
@@ -149,7 +205,15 @@ final class PartitionFetch {
     }
 
     boolean isHeld() {
-        return held;
+        return held || suspended;
+    }
+
+    void suspend(boolean on) {
+        suspended = on;
+    }
+
+    boolean isSuspended() {
+        return suspended;
     }
 
     /** Returns the topic's id of the first request, so that a position is never used in a topic that was created again. */
@@ -172,7 +236,12 @@ final class PartitionFetch {
 
     /** Returns whether the partition should have a request in flight, and has none. */
     boolean needsRequest() {
-        return !requested && !paused && !evicted && failure == null;
+        return !requested
+                && !paused
+                && !evicted
+                && !suspended
+                && failure == null
+                && (fetchOffset < span.stop() || unchecked);
     }
 
     /**
@@ -204,7 +273,7 @@ final class PartitionFetch {
 
     /** Returns whether the last response reached the end, so that the next request may have to wait. */
     boolean isCaughtUp() {
-        return caughtUp;
+        return caughtUp && !unchecked && (!span.stops() || trouble == null);
     }
 
     void fetched(long nextOffset, int epoch, long end, long nowNanos) {
@@ -226,9 +295,9 @@ final class PartitionFetch {
         settle(end);
     }
 
-    /** Returns whether a response has shown that there are records to fetch. */
+    /** Returns whether a response or the plan of a replay has shown that there are records to fetch. */
     boolean hasKnownBacklog() {
-        return fetchOffset < logEnd;
+        return fetchOffset < (logEnd < 0 ? span.to().getNext() : Math.min(logEnd, span.stop()));
     }
 
     /** Orders partitions by how long they have waited for a request, and then for records. */
@@ -245,13 +314,12 @@ final class PartitionFetch {
         trouble = null;
     }
 
-    void handedOut(long nextOffset, int epoch) {
-        position = nextOffset;
-        leaderEpoch = epoch;
-    }
-
-    void skippedTo(long nextOffset) {
-        position = Math.max(position, nextOffset);
+    /** @param epoch of the batch that has moved the position, even if it has no records */
+    void advance(long nextOffset, int epoch) {
+        if (nextOffset > position) {
+            position = nextOffset;
+            leaderEpoch = epoch;
+        }
     }
 
     int countFailure(Fault why, long nowNanos) {
@@ -305,7 +373,7 @@ final class PartitionFetch {
         return logEnd;
     }
 
-    /** Returns the leader epoch of the last delivered record; -1: none. */
+    /** Returns the leader epoch of the batch before the position; -1: unknown. */
     int leaderEpoch() {
         return leaderEpoch;
     }

@@ -1,5 +1,6 @@
 package io.millrace.client.lanes;
 
+import io.millrace.member.Progress;
 import io.millrace.record.KeyHash;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.millrace.client.lanes;
 
+import io.millrace.member.Progress;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

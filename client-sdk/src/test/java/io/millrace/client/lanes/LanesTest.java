@@ -3,6 +3,7 @@ package io.millrace.client.lanes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.client.cluster.Backoff;
+import io.millrace.member.Progress;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Seeds;
 import java.time.Instant;

@@ -120,6 +120,7 @@ class ArchitectureTest {
         "io.millrace.record..",
         "io.millrace.error..",
         "io.millrace.text..",
+        "io.millrace.replay..",
         "io.millrace.replication.state..",
         "io.millrace.broker.balance..",
         "io.millrace.broker.group.state..",

@@ -41,6 +41,7 @@ import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.RequestId;
 import io.millrace.broker.rpc.fetch.FetchService;
 import io.millrace.broker.rpc.group.GroupService;
+import io.millrace.broker.rpc.group.HostedMember;
 import io.millrace.broker.rpc.group.PositionService;
 import io.millrace.broker.rpc.manage.BrokerService;
 import io.millrace.broker.rpc.manage.ConnectionService;
@@ -212,7 +213,15 @@ public final class GrpcServer {
                         errors,
                         deadlines,
                         gate,
-                        positions::claim))
+                        new HostedMember.Host(
+                                core,
+                                positions,
+                                forwarding,
+                                context.calls(),
+                                context.timers(),
+                                random,
+                                errors,
+                                deadlines)))
                 .addService(new AdminService(core, cluster, history, context.calls(), errors, deadlines, gate))
                 .addService(new BalanceService(admin.balance(), errors))
                 .addService(new QuotaService(core.quotas(), errors))

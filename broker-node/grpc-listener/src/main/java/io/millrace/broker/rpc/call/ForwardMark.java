@@ -53,6 +53,11 @@ public final class ForwardMark implements ServerInterceptor {
         return Contexts.interceptCall(Context.current().withValue(KEY, broker), call, headers, next);
     }
 
+    /** Runs the handler of the current call as if its client had sent that metadata. */
+    public static void runMarked(Runnable handler) {
+        Context.current().withValue(KEY, OptionalInt.empty()).run(handler);
+    }
+
     /** Whether the call whose handler runs on this thread is such a call. */
     public static boolean isOnCurrentCall() {
         return KEY.get() != null;

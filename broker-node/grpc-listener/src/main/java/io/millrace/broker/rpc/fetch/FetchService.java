@@ -22,13 +22,11 @@ import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
+import io.millrace.broker.rpc.group.HostedMember;
 import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.broker.rpc.transport.Transport;
-import io.millrace.common.Faults;
 import io.millrace.schemas.decode.RecordDecoder;
 import io.millrace.schemas.registry.SchemaRegistry;
-import io.millrace.v1.ClaimRequest;
-import io.millrace.v1.ClaimResponse;
 import io.millrace.v1.DecodeRequest;
 import io.millrace.v1.DecodeResponse;
 import io.millrace.v1.FetchRequest;
@@ -38,9 +36,9 @@ import io.millrace.v1.ListOffsetsRequest;
 import io.millrace.v1.ListOffsetsResponse;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
+import io.millrace.v1.ReadRequest;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.SearchResponse;
-import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
 import java.time.Duration;
@@ -56,9 +54,6 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     /** The start of a subscription occupies a thread, so it waits only as long as an election can take. */
     private static final Duration MAX_START_TIME = Duration.ofSeconds(10);
 
-    /** Each filter is applied to each record. */
-    private static final int MAX_FILTERS = 1_000;
-
     private final Core core;
     private final SchemaRegistry schemas;
     private final @Nullable Forwarding forwarding;
@@ -70,8 +65,8 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     private final Deadlines deadlines;
     private final Gate gate;
     private final SubscribeStart start;
+    private final HostedMember.Host members;
 
-    /** @param claims claims partitions for the call that runs on its thread */
     public FetchService(
             Core core,
             SchemaRegistry schemas,
@@ -83,7 +78,7 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
             Errors errors,
             Deadlines deadlines,
             Gate gate,
-            Function<ClaimRequest, ClaimResponse> claims) {
+            HostedMember.Host members) {
         this.core = core;
         this.schemas = schemas;
         this.forwarding = forwarding;
@@ -94,7 +89,8 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         this.errors = errors;
         this.deadlines = deadlines;
         this.gate = gate;
-        this.start = new SubscribeStart(request -> listOffsets(request, others()), claims);
+        this.start = new SubscribeStart(request -> listOffsets(request, others()), members.positions()::claim);
+        this.members = members;
     }
 
     @Override
@@ -130,50 +126,82 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
     }
 
     @Override
-    public void subscribe(SubscribeRequest request, StreamObserver<SubscribeResponse> responses) {
+    public void subscribe(SubscribeRequest base, StreamObserver<SubscribeResponse> responses) {
+        ReadRequest request = ReadRequest.newBuilder().setBase(base).build();
+        serve(
+                request,
+                topic -> subscription(topic, request, begin(topic, request).partitions()),
+                responses);
+    }
+
+    @Override
+    public void read(ReadRequest request, StreamObserver<SubscribeResponse> responses) {
+        ForwardMark.runMarked(() -> serve(request, topic -> read(topic, request), responses));
+    }
+
+    private void serve(
+            ReadRequest request,
+            Function<Topic, StreamedRead<SubscribeResponse>> read,
+            StreamObserver<SubscribeResponse> responses) {
         try {
-            Topic topic = core.partitions().topic(Callers.current(), request.getTopic());
-            List<Integer> numbers = core.partitions()
-                    .numbers(
-                            topic,
-                            request.getPartitionsList().stream().distinct().toList());
-            stream(
-                    new FetchSubscription(
-                            topic,
-                            request.getGroup(),
-                            begin(request, numbers),
-                            added(topic, request),
-                            messages(request),
-                            deadlines),
-                    others(),
-                    responses);
+            Topic topic =
+                    core.partitions().topic(Callers.current(), request.getBase().getTopic());
+            ReadRequests.check(request);
+            stream(read.apply(topic), others(), responses);
         } catch (RuntimeException e) {
             responses.onError(errors.exception(e));
         }
     }
 
+    private StreamedRead<SubscribeResponse> read(Topic topic, ReadRequest request) {
+        Callers.current().requireTopic(Operation.READ, topic.name());
+        if (request.getShared()) {
+            return new SharedRead(
+                    request,
+                    subscription(topic, request, List.of()),
+                    new HostedMember(members, topic, request.getBase()),
+                    timers,
+                    deadlines.nanos());
+        }
+        SubscribeStart.Started started = begin(topic, request);
+        return new BookmarkedRead(
+                subscription(topic, request, started.partitions()), started.plan(), deadlines.nanos());
+    }
+
+    private FetchSubscription subscription(Topic topic, ReadRequest request, List<SubscribedPartition> partitions) {
+        SubscribeRequest base = request.getBase();
+        boolean isFixed = base.getPartitionsCount() > 0 || ReadRequests.to(request) != null || request.getShared();
+        return new FetchSubscription(
+                topic,
+                base.getGroup(),
+                partitions,
+                isFixed ? AddedPartitions.none() : added(topic, base),
+                ReadRequests.messages(base),
+                deadlines);
+    }
+
     /** A forwarded subscription outlasts an election at its start, as it does later. */
-    private List<SubscribedPartition> begin(SubscribeRequest request, List<Integer> numbers) {
+    private SubscribeStart.Started begin(Topic topic, ReadRequest request) {
+        List<Integer> numbers = core.partitions()
+                .numbers(
+                        topic,
+                        request.getBase().getPartitionsList().stream()
+                                .distinct()
+                                .toList());
         Forwarding others = others();
         return others == null
-                ? start.of(request, numbers)
+                ? start.of(topic, request, numbers)
                 : others.untilLeadersRespond(
-                        deadlines.ofPartialResultAtMost(MAX_START_TIME), () -> start.of(request, numbers));
+                        deadlines.ofPartialResultAtMost(MAX_START_TIME), () -> start.of(topic, request, numbers));
     }
 
     private AddedPartitions added(Topic topic, SubscribeRequest request) {
-        if (request.getPartitionsCount() > 0 || request.getStopAtEnd()) {
-            return AddedPartitions.none();
-        }
-        SubscribeRequest fromStart = request.toBuilder()
-                .setFrom(StartPoint.newBuilder().setStart(true))
-                .build();
         return new AddedPartitions(
                 () -> {
                     Topic now = Partitions.asOf(core.partitions().image(), topic);
                     return now.isGrowing() ? 0 : now.partitions().size();
                 },
-                numbers -> start.of(fromStart, numbers),
+                numbers -> start.added(request, numbers),
                 Context.current().fixedContextExecutor(blocking));
     }
 
@@ -206,24 +234,6 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         new SubscribeStream<>(
                         read, reads(others), timers, readers, errors, gate, (ServerCallStreamObserver<R>) responses)
                 .begin();
-    }
-
-    private static RecordMessages messages(SubscribeRequest request) {
-        if (request.getWhereCount() > MAX_FILTERS) {
-            throw Faults.invalid(
-                    Topic.resource(request.getTopic()),
-                    "A subscription can have at most " + MAX_FILTERS + " filters, but this one has "
-                            + request.getWhereCount() + ".");
-        }
-        if (request.getLimit() < 0) {
-            throw Faults.invalid(
-                    Topic.resource(request.getTopic()), "The limit must not be negative. Use 0 for no limit.");
-        }
-        return new RecordMessages(
-                request.getTopic(),
-                SubscriptionFilter.of(request.getWhereList()),
-                !request.getWithoutValues(),
-                request.getLimit() == 0 ? Long.MAX_VALUE : request.getLimit());
     }
 
     @Override

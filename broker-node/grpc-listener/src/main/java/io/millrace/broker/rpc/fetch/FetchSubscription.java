@@ -14,7 +14,9 @@ import io.millrace.v1.GroupFence;
 import io.millrace.v1.Isolation;
 import io.millrace.v1.SubscribeResponse;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 final class FetchSubscription implements StreamedRead<SubscribeResponse> {
     /** Maximum wait of a fetch while added partitions are about to join it. */
     private static final int STARTING_WAIT_MILLIS = 100;
+
+    /** Maximum number of partitions with an end in one fetch. They all have a backlog, and few of them fit a response. */
+    private static final int MAX_BOUNDED_PARTS = 256;
 
     private final Topic topic;
     private final String group;
@@ -51,6 +56,23 @@ final class FetchSubscription implements StreamedRead<SubscribeResponse> {
         this.added = added;
         this.messages = messages;
         this.deadlines = deadlines;
+    }
+
+    List<SubscribedPartition> partitions() {
+        return Collections.unmodifiableList(partitions);
+    }
+
+    void add(SubscribedPartition partition) {
+        partitions.add(partition);
+    }
+
+    void remove(SubscribedPartition partition) {
+        partition.stop();
+        partitions.remove(partition);
+    }
+
+    long remaining() {
+        return partitions.stream().mapToLong(SubscribedPartition::remaining).sum();
     }
 
     @Override
@@ -87,7 +109,8 @@ final class FetchSubscription implements StreamedRead<SubscribeResponse> {
         turn = (turn + 1) % partitions.size();
         for (int i = 0; i < partitions.size(); i++) {
             SubscribedPartition partition = partitions.get((turn + i) % partitions.size());
-            if (!partition.isDone()) {
+            if (!partition.isDone()
+                    && (open.size() < MAX_BOUNDED_PARTS || !partition.span().stops())) {
                 open.add(partition);
                 request.addParts(part(partition, maxBytes));
             }
@@ -103,6 +126,9 @@ final class FetchSubscription implements StreamedRead<SubscribeResponse> {
                 .setPartition(partition.number())
                 .setOffset(partition.next())
                 .setMaxBytes(maxBytes);
+        if (partition.leaderEpoch() >= 0) {
+            part.setLastEpoch(partition.leaderEpoch());
+        }
         if (!group.isEmpty()) {
             part.setFence(GroupFence.newBuilder().setGroup(group).setOwnerEpoch(partition.ownerEpoch()));
         }
@@ -114,7 +140,9 @@ final class FetchSubscription implements StreamedRead<SubscribeResponse> {
      * know its successor yet.
      */
     private static boolean isOldNews(SubscribedPartition partition, Fault fault) {
-        return fault.endsBefore(partition.next()) && partition.hasRead();
+        return fault.endsBefore(partition.next())
+                && !fault.isTruncationAt(partition.next())
+                && partition.isWithinKnownLog();
     }
 
     /** Whether a retry at this broker can succeed. If the fault names another broker, the client has to connect to that one. */
@@ -124,21 +152,34 @@ final class FetchSubscription implements StreamedRead<SubscribeResponse> {
 
     @Override
     public boolean take(FetchResponse answer) {
-        long now = deadlines.nanos().getAsLong();
+        return take(answer, (partition, fault) -> false);
+    }
+
+    /** @param isHandled returns whether the caller has dealt with the fault of a partition */
+    boolean take(FetchResponse answer, BiPredicate<SubscribedPartition, Fault> isHandled) {
         boolean isFailing = false;
-        boolean isFound = false;
+        boolean isFound = answer.getResultsList().stream()
+                .anyMatch(each -> !each.getBatches().isEmpty());
         for (FetchResult result : answer.getResultsList()) {
             SubscribedPartition partition = asked.get(result.getPart());
+            if (partition.isDone()) {
+                continue; // It was removed during the fetch.
+            }
             if (result.hasError()) {
-                isFailing = true;
                 Fault fault = FaultCodec.decode(result.getError());
-                if (!(isTemporary(fault) || isOldNews(partition, fault))
-                        || partition.failed(now) > deadlines.standard().toNanos()) {
-                    failure = SubscribeStart.explained(fault);
+                if (!isHarmlessExpiry(partition, fault) && !isHandled.test(partition, fault)) {
+                    isFailing = true;
+                    failed(partition, fault, isTemporary(fault) || isOldNews(partition, fault));
                 }
+            } else if (result.getBatches().isEmpty()
+                    && partition.span().isCutAt(result.getLogEnd(), partition.next())) {
+                isFailing = true;
+                failed(partition, partition.span().lostFrom(topic.name(), partition.next()), true);
             } else {
-                partition.served();
-                isFound |= !result.getBatches().isEmpty();
+                // A leader does not check the epochs of the parts for which its response has no room.
+                partition.served(
+                        result.getLastStableOffset(),
+                        !isFound || !result.getBatches().isEmpty());
                 messages.add(partition, WireBytes.owned(result.getBatches()));
             }
         }
@@ -146,5 +187,19 @@ final class FetchSubscription implements StreamedRead<SubscribeResponse> {
             added.look(partitions.size()); // A subscription that is fenced must claim nothing.
         }
         return isFound || !isFailing || failure != null;
+    }
+
+    private static boolean isHarmlessExpiry(SubscribedPartition partition, Fault fault) {
+        return fault.startsAfter(partition.next())
+                && fault.detail() instanceof Fault.OffsetRange range
+                && partition.acceptsLogStart(range.logStart());
+    }
+
+    private void failed(SubscribedPartition partition, Fault fault, boolean mayPass) {
+        if (!mayPass
+                || partition.failed(deadlines.nanos().getAsLong())
+                        > deadlines.standard().toNanos()) {
+            failure = SubscribeStart.explained(fault);
+        }
     }
 }

@@ -103,6 +103,11 @@ final class RecordMessages {
         return left == 0;
     }
 
+    /** Replaces the maximum number of further records. */
+    void limitTo(long records) {
+        left = records;
+    }
+
     /** Adds whole batches; their bytes must not change. */
     void add(SubscribedPartition partition, ByteBuffer batches) {
         runs.add(new Run(partition, batches, Iterators.peekingIterator(new Batches(batches).iterator())));
@@ -234,7 +239,12 @@ final class RecordMessages {
             if (!run.batches().hasNext() || run.partition().isDone()) {
                 return false;
             }
-            int position = Objects.requireNonNull(run.batches().peek()).position();
+            Batches.Batch following = Objects.requireNonNull(run.batches().peek());
+            if (run.partition().span().isReplacedBy(following.header())) {
+                failure = run.partition().span().lostFrom(topic, run.partition().next());
+                return false;
+            }
+            int position = following.position();
             long bytes = BatchReader.memoryBytes(run.bytes(), position, DecodeLimits.DEFAULT);
             if (bytes > FREE_DECODER_BYTES && !hold(bytes, mayHold)) {
                 return false;
@@ -256,7 +266,7 @@ final class RecordMessages {
             return 0;
         }
         long bytes = 0;
-        if (!open.isControl() && selection.matches(reader)) {
+        if (!open.isControl() && !partition.wasFinished(reader) && selection.matches(reader)) {
             SubscribedRecord record = record(partition.number(), reader.headers());
             bytes = record.getSerializedSize();
             if ((record.hasDecodedKey() || record.hasDecodedValue()) && !fits(messageBytes + bytes, mayHold)) {

@@ -31,4 +31,23 @@ interface StreamedRead<R> {
     default long tickMillis() {
         return 0;
     }
+
+    /** Called once, before all other methods. Any thread may run {@code wake}, after which {@link #update} is called. */
+    default void open(Runnable wake) {}
+
+    /**
+     * Does the work that must not wait for a slow client. Returns whether there are new partitions, so that a waiting fetch
+     * is to be replaced.
+     */
+    default boolean update() {
+        return false;
+    }
+
+    /** Whether {@link #next} may be called now. */
+    default boolean wantsFetch() {
+        return true;
+    }
+
+    /** Called when the call has ended, for whatever reason. */
+    default void close() {}
 }

@@ -1,8 +1,13 @@
 package io.millrace.broker.rpc.fetch;
 
 import io.millrace.broker.metadata.image.IdBytes;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
+import io.millrace.replay.Bound;
+import io.millrace.replay.ReplayPlan;
+import io.millrace.replay.ReplayPlanner;
+import io.millrace.replay.Span;
 import io.millrace.v1.ClaimPart;
 import io.millrace.v1.ClaimRequest;
 import io.millrace.v1.ClaimResponse;
@@ -12,11 +17,12 @@ import io.millrace.v1.ListOffsetsRequest;
 import io.millrace.v1.ListOffsetsResponse;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;
+import io.millrace.v1.ReadRequest;
 import io.millrace.v1.StartPoint;
 import io.millrace.v1.SubscribeRequest;
-import java.util.ArrayList;
-import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.function.Function;
 
@@ -34,36 +40,71 @@ record SubscribeStart(
      */
     private static final UUID NO_MEMBER = new UUID(0, 0);
 
-    static final StartPoint END = StartPoint.newBuilder().setEnd(true).build();
+    /** Without a group, the offset and the owner epoch are 0. */
+    private static final ClaimResult UNCLAIMED = ClaimResult.getDefaultInstance();
 
-    /**
-     * Returns the partitions with their start offsets. Blocks as the calls do; throws the first partition's fault, if
-     * any.
-     */
-    List<SubscribedPartition> of(SubscribeRequest request, List<Integer> numbers) {
-        return request.getGroup().isEmpty() ? found(request, numbers) : claimed(request, numbers);
+    static final StartPoint END = Bound.END.point();
+
+    /** The partitions of a subscription, at their start. */
+    record Started(ReplayPlan plan, List<SubscribedPartition> partitions) {}
+
+    /** Blocks as the calls do, and throws the first partition's fault, if any. */
+    Started of(Topic topic, ReadRequest request, List<Integer> numbers) {
+        SubscribeRequest base = request.getBase();
+        ReplayPlanner planner = new ReplayPlanner(
+                topic.name(),
+                IdBytes.of(topic.id()),
+                topic.partitions().size(),
+                false,
+                (some, point) -> lookUp(topic.name(), some, point));
+        Bound from = ReadRequests.from(request);
+        Bound to = ReadRequests.to(request);
+        planner.check(from, to);
+        Map<Integer, ClaimResult> claimed = claim(base, numbers);
+        Map<Integer, Long> committed = new HashMap<>();
+        claimed.forEach((number, claim) -> committed.put(number, claim.getPosition()));
+        ReplayPlan plan = planner.plan(numbers, claimed.isEmpty() ? from : new Bound.Committed(committed), to);
+        return new Started(
+                plan,
+                plan.spans().stream()
+                        .map(span -> new SubscribedPartition(
+                                span,
+                                claimed.getOrDefault(span.partition(), UNCLAIMED)
+                                        .getOwnerEpoch()))
+                        .toList());
+    }
+
+    /** Starts partitions that were added to the topic, at their first offset or else the group's. Blocks as {@link #of} does. */
+    List<SubscribedPartition> added(SubscribeRequest request, List<Integer> numbers) {
+        Map<Integer, ClaimResult> claimed =
+                claim(request.toBuilder().clearFrom().build(), numbers);
+        return numbers.stream()
+                .map(number -> {
+                    ClaimResult claim = claimed.getOrDefault(number, UNCLAIMED);
+                    return new SubscribedPartition(Span.endless(number, claim.getPosition()), claim.getOwnerEpoch());
+                })
+                .toList();
     }
 
     List<Long> find(String topic, List<Integer> numbers, StartPoint point) {
+        return lookUp(topic, numbers, point).stream()
+                .map(OffsetAnswer::getOffset)
+                .toList();
+    }
+
+    private List<OffsetAnswer> lookUp(String topic, List<Integer> numbers, StartPoint point) {
         ListOffsetsRequest.Builder queries = ListOffsetsRequest.newBuilder();
         numbers.forEach(number -> queries.addQueries(
                 OffsetQuery.newBuilder().setTopic(topic).setPartition(number).setPoint(point)));
         List<OffsetAnswer> answers = offsets.apply(queries.build()).getAnswersList();
         answers.forEach(answer -> check(answer.hasError(), answer.getError()));
-        return answers.stream().map(OffsetAnswer::getOffset).toList();
+        return answers;
     }
 
-    private List<SubscribedPartition> found(SubscribeRequest request, List<Integer> numbers) {
-        List<Long> ends = ends(request, numbers);
-        List<Long> starts = find(request.getTopic(), numbers, request.hasFrom() ? request.getFrom() : END);
-        List<SubscribedPartition> begun = new ArrayList<>();
-        for (int i = 0; i < numbers.size(); i++) {
-            begun.add(new SubscribedPartition(numbers.get(i), 0, starts.get(i), ends.get(i)));
+    private Map<Integer, ClaimResult> claim(SubscribeRequest request, List<Integer> numbers) {
+        if (request.getGroup().isEmpty()) {
+            return Map.of();
         }
-        return begun;
-    }
-
-    private List<SubscribedPartition> claimed(SubscribeRequest request, List<Integer> numbers) {
         ClaimRequest.Builder claim =
                 ClaimRequest.newBuilder().setGroup(request.getGroup()).setMemberId(IdBytes.of(NO_MEMBER));
         if (request.hasFrom()) {
@@ -72,22 +113,13 @@ record SubscribeStart(
         numbers.forEach(number -> claim.addParts(
                 ClaimPart.newBuilder().setTopic(request.getTopic()).setPartition(number)));
         List<ClaimResult> results = claims.apply(claim.build()).getResultsList();
-        List<Long> ends = ends(request, numbers);
-        List<SubscribedPartition> begun = new ArrayList<>();
+        Map<Integer, ClaimResult> claimed = new HashMap<>();
         for (int i = 0; i < numbers.size(); i++) {
             ClaimResult result = results.get(i);
             check(result.hasError(), result.getError());
-            begun.add(
-                    new SubscribedPartition(numbers.get(i), result.getOwnerEpoch(), result.getPosition(), ends.get(i)));
+            claimed.put(numbers.get(i), result);
         }
-        return begun;
-    }
-
-    /** Returns where the subscription stops: at the last stable offsets, or never. */
-    private List<Long> ends(SubscribeRequest request, List<Integer> numbers) {
-        return request.getStopAtEnd()
-                ? find(request.getTopic(), numbers, END)
-                : Collections.nCopies(numbers.size(), Long.MAX_VALUE);
+        return claimed;
     }
 
     private static void check(boolean isFailed, ErrorDetail error) {

@@ -23,7 +23,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Subscribe or Search call. It reads records and sends them in messages, each only after the network has accepted the
+ * One Subscribe, Read or Search call. It reads records and sends them in messages, each only after the network has accepted the
  * previous one. It holds one answer of a fetch. If the client stalls and other reads need the memory, it discards the
  * unsent records, and reads them again when the client resumes. The call is reset only if even the message in
  * transit cannot be kept.
@@ -122,6 +122,7 @@ final class SubscribeStream<R extends MessageLite> {
 
     /** Starts the call. Must run before the call's handler returns. */
     void begin() {
+        subscription.open(turns::wake);
         responses.setOnReadyHandler(turns::wake);
         responses.setOnCancelHandler(() -> {
             isCancelled = true;
@@ -144,6 +145,9 @@ final class SubscribeStream<R extends MessageLite> {
                 throw gate.stoppingFault().asException();
             }
             scheduleTick();
+            if (subscription.update()) {
+                dropAsked();
+            }
             giveWay();
             while (!isEnded && responses.isReady() && step()) {
                 // Repeat until the client accepts no more, or the log has no more.
@@ -176,6 +180,10 @@ final class SubscribeStream<R extends MessageLite> {
         Found held = found;
         R message = subscription.response(bytes -> held != null && held.mayHold(bytes));
         sentBytes = message == null ? 0 : message.getSerializedSize();
+        long missingBytes = subscription.messages().missingBytes();
+        if (held != null && missingBytes > 0) {
+            leastBytes = Math.max(held.answerBytes, 2 * READ_BYTES) + missingBytes;
+        }
         if (message != null) {
             responses.onNext(message);
             return true;
@@ -185,17 +193,14 @@ final class SubscribeStream<R extends MessageLite> {
             var unused = pause.whenCompleteAsync((result, failure) -> turns.wake(), executor);
             return false;
         }
-        long missingBytes = subscription.messages().missingBytes();
-        if (held != null) {
-            leastBytes = missingBytes == 0 ? 0 : Math.max(held.answerBytes, 2 * READ_BYTES) + missingBytes;
-        }
+
         dropFound();
         if (subscription.isDone()) {
             end();
             responses.onCompleted();
             return false;
         }
-        if (asked == null && !isPausing) {
+        if (asked == null && !isPausing && subscription.wantsFetch()) {
             ask();
         }
         return take();
@@ -230,6 +235,7 @@ final class SubscribeStream<R extends MessageLite> {
             throw new FaultException(Waiting.faultOf(e, ""), e);
         }
         found = new Found(answer);
+        leastBytes = 0;
         if (!subscription.take(answer.response())) {
             isPausing = true;
             var unused = timers.schedule(
@@ -306,6 +312,11 @@ final class SubscribeStream<R extends MessageLite> {
         }
         dropKept();
         dropFound();
+        dropAsked();
+        subscription.close();
+    }
+
+    private void dropAsked() {
         if (asked != null) {
             asked.read().abandon();
             asked.answer().cancel(false);

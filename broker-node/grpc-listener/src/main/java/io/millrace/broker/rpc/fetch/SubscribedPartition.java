@@ -1,31 +1,76 @@
 package io.millrace.broker.rpc.fetch;
 
+import io.millrace.member.Progress;
+import io.millrace.record.BatchReader;
+import io.millrace.replay.Bookmarks;
+import io.millrace.replay.Span;
 import io.millrace.v1.CommitPart;
+import io.millrace.v1.Mark;
 import org.jspecify.annotations.Nullable;
 
 /** The progress of a subscription in one partition. Used by one thread at a time. */
 final class SubscribedPartition {
-    private final int number;
+    private final Span span;
     private final long ownerEpoch;
-    private final long end;
+    private long end;
     private long next;
-    private int leaderEpoch = -1;
+    private int leaderEpoch;
+
+    /** The highest offset up to which the partition was seen to be readable. */
+    private long knownEnd;
+
+    /** Whether the position means the log start, and no fetch has succeeded yet. */
+    private boolean isAtStart;
+
+    /** Whether a fetch must accept the position before it counts as the end. */
+    private boolean isUnchecked;
+
+    /** What the previous owner has finished ahead of the committed offset. */
+    private Progress finished = Progress.at(0);
+
     private boolean hasMoved;
+    private boolean hasNewMark = true;
     private @Nullable Long failingSinceNanos;
 
-    /**
-     * @param ownerEpoch owner epoch of the subscription's group; 0: there is no group
-     * @param end the offset at which the subscription ends
-     */
-    SubscribedPartition(int number, long ownerEpoch, long next, long end) {
-        this.number = number;
+    /** @param ownerEpoch owner epoch of the subscription's group; 0: there is no group */
+    SubscribedPartition(Span span, long ownerEpoch) {
+        this.span = span;
         this.ownerEpoch = ownerEpoch;
-        this.next = next;
-        this.end = end;
+        this.end = span.stop();
+        this.next = span.from().getNext();
+        this.leaderEpoch = Bookmarks.epoch(span.from());
+        this.knownEnd = span.to().getNext();
+        this.isAtStart = span.isFromStart();
+        this.isUnchecked = span.needsFetch();
+    }
+
+    /** @param end the offset at which the subscription ends */
+    SubscribedPartition(int number, long ownerEpoch, long next, long end) {
+        this(
+                end == Long.MAX_VALUE
+                        ? Span.endless(number, next)
+                        : new Span(number, Bookmarks.mark(next, -1), false, Bookmarks.mark(end, -1), true, false),
+                ownerEpoch);
+    }
+
+    /** Returns a partition that continues the work of a group's previous member. */
+    static SubscribedPartition after(Progress progress, int number, long ownerEpoch) {
+        SubscribedPartition partition = new SubscribedPartition(Span.endless(number, progress.position()), ownerEpoch);
+        partition.finished = progress;
+        return partition;
     }
 
     int number() {
-        return number;
+        return span.partition();
+    }
+
+    Span span() {
+        return span;
+    }
+
+    /** Returns the leader epoch of the batch before the next offset; -1: unknown. */
+    int leaderEpoch() {
+        return leaderEpoch;
     }
 
     long ownerEpoch() {
@@ -43,7 +88,30 @@ final class SubscribedPartition {
     }
 
     boolean isDone() {
-        return next >= end;
+        return next >= end && !isUnchecked;
+    }
+
+    boolean isCaughtUp() {
+        return next >= span.to().getNext() && !isUnchecked;
+    }
+
+    /** Returns the number of offsets up to the end, or else up to the last known log end. */
+    long remaining() {
+        return Math.max(0, Math.min(end, knownEnd) - next);
+    }
+
+    /** Sends no further records, not even those that are fetched already. */
+    void stop() {
+        end = next;
+    }
+
+    /** Returns what is finished once the client has processed all that was sent. */
+    Progress progress() {
+        return finished.finishedBelow(next);
+    }
+
+    boolean wasFinished(BatchReader record) {
+        return record.offset() < finished.end() && finished.isFinished(record.offset(), record.key());
     }
 
     boolean wants(long offset) {
@@ -56,13 +124,37 @@ final class SubscribedPartition {
         if (reached > next) {
             next = reached;
             leaderEpoch = epoch;
+            knownEnd = Math.max(knownEnd, next);
             hasMoved = true;
+            hasNewMark = true;
         }
     }
 
-    /** Whether the next offset was reached by reading. */
-    boolean hasRead() {
-        return leaderEpoch >= 0;
+    /** Whether a broker has shown that the log reaches the next offset. */
+    boolean isWithinKnownLog() {
+        return next <= knownEnd;
+    }
+
+    /** Called when the next offset has expired. Returns false if the subscription has missed records. */
+    boolean acceptsLogStart(long logStart) {
+        if (isAtStart) {
+            next = Math.min(logStart, end);
+            leaderEpoch = -1;
+        }
+        if (next >= end) {
+            served(knownEnd, true);
+        }
+        return isAtStart || isDone();
+    }
+
+    /** Returns the mark at the first call, and if it has changed since the last one; otherwise null. */
+    @Nullable
+    Mark newMark() {
+        if (!hasNewMark) {
+            return null;
+        }
+        hasNewMark = false;
+        return isAtStart ? Bookmarks.START : Bookmarks.mark(next, leaderEpoch);
     }
 
     /** Returns the position if it has moved since the last call; null: it has not. */
@@ -71,17 +163,34 @@ final class SubscribedPartition {
         if (!hasMoved) {
             return null;
         }
+        String metadata = "";
+        if (next < finished.end()) {
+            Progress rest = progress();
+            readUpTo(rest.position(), -1);
+            metadata = rest.text(Progress.MAX_CHARS);
+        }
         hasMoved = false;
         return CommitPart.newBuilder()
                 .setTopic(topic)
-                .setPartition(number)
+                .setPartition(number())
                 .setOwnerEpoch(ownerEpoch)
                 .setPosition(next)
                 .setLeaderEpoch(leaderEpoch)
+                .setMetadata(metadata)
                 .build();
     }
 
-    void served() {
+    /**
+     * Notes a successful fetch.
+     *
+     * @param isChecked whether the leader has compared the epoch with its log
+     */
+    void served(long readableEnd, boolean isChecked) {
+        knownEnd = Math.max(knownEnd, readableEnd);
+        isUnchecked &= !isChecked;
+        hasNewMark |= isAtStart;
+        isAtStart = false;
+
         failingSinceNanos = null;
     }
 

@@ -43,7 +43,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
      * Maximum duration of a join, which occupies a thread of the pool for blocking calls. The member retries
      * afterwards.
      */
-    private static final int JOIN_MILLIS = 5_000;
+    static final int JOIN_MILLIS = 5_000;
 
     private final GroupCoordinator coordinator;
     private final Partitions partitions;
@@ -129,7 +129,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
         }
     }
 
-    private static void say(GroupCoordinator.Member member, JoinRequest request) {
+    static void say(GroupCoordinator.Member member, JoinRequest request) {
         switch (request.getMessageCase()) {
             case PING -> member.pinged(request.getPing().getNumber(), GroupWire.inHand(request.getPing()));
             case RELEASED ->

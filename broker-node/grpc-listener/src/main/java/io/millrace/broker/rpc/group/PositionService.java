@@ -157,10 +157,23 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
 
     /** Answers a call at the partitions' leaders if the client can reach only this broker, else at this broker. */
     private <Q, A, I, R> CompletableFuture<A> wherever(SplitCall<Q, A, I, R> split, Q request, Function<Q, A> here) {
-        Forwarding others = others();
-        return others == null
+        return others() == null
                 ? CompletableFuture.completedFuture(here.apply(request))
-                : RequestMemory.keptDuring(() -> others.scatter(split, request, deadlines.ofParts(split), here));
+                : RequestMemory.keptDuring(() -> atLeaders(split, request, here));
+    }
+
+    CompletableFuture<ClaimResponse> claimAtLeaders(ClaimRequest request) {
+        return atLeaders(SplitCalls.CLAIM, request, this::claimHere);
+    }
+
+    CompletableFuture<FetchPositionsResponse> fetchAtLeaders(FetchPositionsRequest request) {
+        return atLeaders(SplitCalls.positions(request.getTopic()), request, this::fetchPositions);
+    }
+
+    private <Q, A, I, R> CompletableFuture<A> atLeaders(SplitCall<Q, A, I, R> split, Q request, Function<Q, A> here) {
+        return forwarding == null
+                ? CompletableFuture.completedFuture(here.apply(request))
+                : forwarding.scatter(split, request, deadlines.ofParts(split), here);
     }
 
     private @Nullable Forwarding others() {

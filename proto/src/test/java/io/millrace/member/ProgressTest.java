@@ -1,4 +1,4 @@
-package io.millrace.client.lanes;
+package io.millrace.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

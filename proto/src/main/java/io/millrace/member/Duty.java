@@ -1,7 +1,6 @@
-package io.millrace.client.member;
+package io.millrace.member;
 
 import com.google.protobuf.ByteString;
-import io.millrace.client.consume.PartitionId;
 import io.millrace.v1.OwnedPartition;
 
 /**

@@ -1,4 +1,4 @@
-package io.millrace.client.consume;
+package io.millrace.member;
 
 /** A partition, identified by topic name and number. */
 public record PartitionId(String topic, int partition) {

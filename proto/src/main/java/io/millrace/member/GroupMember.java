@@ -1,15 +1,9 @@
-package io.millrace.client.member;
+package io.millrace.member;
 
 import com.google.protobuf.ByteString;
-import io.millrace.client.cluster.ClusterView;
-import io.millrace.client.consume.PartitionId;
-import io.millrace.client.transport.BrokerAddress;
-import io.millrace.client.transport.TalkStream;
-import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import io.millrace.time.Time;
 import io.millrace.v1.FencedReason;
 import io.millrace.v1.JoinRequest;
 import io.millrace.v1.JoinResponse;
@@ -18,6 +12,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -51,21 +46,22 @@ public final class GroupMember {
             .setLeave(JoinRequest.Leave.getDefaultInstance())
             .build();
 
-    private final ClusterView cluster;
+    private final CoordinatorLink coordinator;
     private final MemberSettings settings;
     private final Supplier<Map<PartitionId, InProgress>> inHand;
     private final Runnable onChange;
-    private final Time time;
+    private final LongSupplier sessionClock;
     private final LongSupplier machineNanos;
     private final RandomGenerator random;
-    private final ScheduledExecutorService thread;
+    private final Executor thread;
+    private final ScheduledExecutorService timers;
     private final CompletableFuture<Boolean> left = new CompletableFuture<>();
+    private final CompletableFuture<?> stopped;
 
     // Owned by the member's thread.
     private final Duties duties = new Duties();
     private ByteString id;
-    private BrokerAddress coordinator;
-    private @Nullable TalkStream<JoinRequest, JoinResponse> stream;
+    private CoordinatorLink.@Nullable Call stream;
 
     /** Counts the streams, so that messages of earlier ones can be ignored. */
     private int number;
@@ -92,30 +88,34 @@ public final class GroupMember {
     /**
      * @param inHand the records that handlers are processing, to explain to operators why a partition makes no progress
      * @param onChange called on the member's thread after the standing has changed; must not block
-     * @param time determines when pings are sent
+     * @param thread runs one task at a time
+     * @param timers determines when pings are sent
+     * @param sessionClock the clock of these timers
      * @param machineNanos measures the response times
      */
     public GroupMember(
-            ClusterView cluster,
+            CoordinatorLink coordinator,
             MemberSettings settings,
             Supplier<Map<PartitionId, InProgress>> inHand,
             Runnable onChange,
-            Time time,
+            Executor thread,
+            ScheduledExecutorService timers,
+            LongSupplier sessionClock,
             LongSupplier machineNanos,
-            RandomGenerator random,
-            String name) {
-        this.cluster = cluster;
+            RandomGenerator random) {
+        this.coordinator = coordinator;
         this.settings = settings;
         this.inHand = inHand;
         this.onChange = onChange;
-        this.time = time;
+        this.thread = thread;
+        this.timers = timers;
+        this.sessionClock = sessionClock;
         this.machineNanos = machineNanos;
-        this.confirmedNanos = time.nanos();
+        this.confirmedNanos = sessionClock.getAsLong();
         this.random = random;
         this.id = newId(random);
-        this.coordinator = cluster.anyBroker();
         this.standing = new Standing(id, List.of(), null);
-        this.thread = time.timers(1, Threads.named(name));
+        this.stopped = left.thenAcceptAsync(this::stop, thread);
     }
 
     private static ByteString newId(RandomGenerator random) {
@@ -126,7 +126,7 @@ public final class GroupMember {
 
     public void start() {
         thread.execute(() -> {
-            connect(coordinator);
+            connect();
             ping();
         });
     }
@@ -176,57 +176,56 @@ public final class GroupMember {
     }
 
     /**
-     * Leaves the group, so that other members receive its partitions at once. Waits briefly for the coordinator's
-     * confirmation.
+     * Leaves the group, so that other members receive its partitions at once. The future completes with the
+     * coordinator's confirmation, or after a short time without it.
      */
-    public void leave() {
+    public CompletableFuture<?> leave() {
         thread.execute(() -> {
             leaving = true;
             failures = 0;
             if (ended != null || !settings.leavesOnClose()) {
                 left.complete(false);
             } else if (stream == null) {
-                connect(coordinator);
+                connect();
             } else {
                 say(LEAVE);
             }
         });
-        boolean heard =
-                left.completeOnTimeout(false, LEAVE_NANOS, TimeUnit.NANOSECONDS).join();
+        return left.completeOnTimeout(false, LEAVE_NANOS, TimeUnit.NANOSECONDS);
+    }
+
+    /** Completes after {@link #leave}, when the member needs its thread no more. */
+    public CompletableFuture<?> stopped() {
+        return stopped;
+    }
+
+    // ---- on the member's thread
+
+    private void stop(boolean heard) {
         LOG.debug(
                 "Left group {} ({})",
                 settings.group(),
                 heard
                         ? "the group coordinator confirmed the leave request"
                         : "the group coordinator has not confirmed it, so the session will time out");
-        thread.execute(() -> {
-            abandon("the member has left the group");
-            thread.shutdown();
-        });
+        abandon("the member has left the group");
     }
 
-    // ---- on the member's thread
+    private void schedule(Runnable task, long nanos) {
+        var unused = timers.schedule(() -> thread.execute(task), nanos, TimeUnit.NANOSECONDS);
+    }
 
-    private void connect(BrokerAddress to) {
+    private void connect() {
         if (left.isDone() || ended != null || stream != null) {
             return;
         }
-        coordinator = to;
         isAsking = false;
         int mine = ++number;
         isWelcome = false;
         try {
-            stream = cluster.connection(to).openJoin(new TalkStream.Listener<>() {
-                @Override
-                public void onMessage(JoinResponse message) {
-                    thread.execute(() -> hear(mine, message));
-                }
-
-                @Override
-                public void onClosed(Fault why) {
-                    thread.execute(() -> closed(mine, why));
-                }
-            });
+            stream = coordinator.open(
+                    message -> thread.execute(() -> hear(mine, message)),
+                    why -> thread.execute(() -> closed(mine, why)));
             ask(hello());
             if (leaving) {
                 say(LEAVE);
@@ -262,12 +261,15 @@ public final class GroupMember {
         if (!isAsking) {
             isAsking = true;
             askedNanos = machineNanos.getAsLong();
-            askedSessionNanos = time.nanos();
+            askedSessionNanos = sessionClock.getAsLong();
         }
         say(message);
     }
 
     private void ping() {
+        if (left.isDone()) {
+            return;
+        }
         long patience = Math.max(SILENT_PINGS * pingNanos, isWelcome ? 0 : JOIN_NANOS);
         if (stream != null && isAsking && machineNanos.getAsLong() - askedNanos > patience) {
             LOG.warn(
@@ -279,11 +281,11 @@ public final class GroupMember {
         } else if (stream != null && stream.isOutdated()) {
             // The coordinator removes a member whose stream has a certificate that is revoked or has expired.
             abandon("the certificate was renewed");
-            connect(coordinator);
+            connect();
         } else {
             ask(JoinRequest.newBuilder().setPing(report(++pings)).build());
         }
-        var unused = thread.schedule(this::ping, pingNanos, TimeUnit.NANOSECONDS);
+        schedule(this::ping, pingNanos);
     }
 
     private JoinRequest.Ping report(long count) {
@@ -307,17 +309,15 @@ public final class GroupMember {
     private void abandon(String why) {
         number++;
         if (stream != null) {
-            stream.cancel(why, null);
+            stream.cancel(why);
             stream = null;
         }
     }
 
     /** Connects to the next broker, after a pause. */
     private void retry() {
-        BrokerAddress next = cluster.brokerAfter(coordinator);
         moves = 0;
-        var unused = thread.schedule(
-                () -> connect(next), settings.backoff().nanos(++failures, random), TimeUnit.NANOSECONDS);
+        schedule(this::connect, coordinator.failed(++failures));
     }
 
     private void hear(int from, JoinResponse message) {
@@ -359,7 +359,7 @@ public final class GroupMember {
     }
 
     private void confirm() {
-        boolean wasDoubtful = time.nanos() - confirmedNanos > sessionNanos / 2;
+        boolean wasDoubtful = sessionClock.getAsLong() - confirmedNanos > sessionNanos / 2;
         confirmedNanos = askedSessionNanos;
         if (wasDoubtful) {
             onChange.run();
@@ -370,12 +370,8 @@ public final class GroupMember {
         abandon("the coordinator has moved");
         if (moved.hasLeader() && moves < MOVES_AT_ONCE) {
             moves++;
-            BrokerAddress named = new BrokerAddress(
-                    moved.getLeader().getHost(), moved.getLeader().getPort());
-            if (named.equals(coordinator)) {
-                cluster.onWrongBroker(named);
-            }
-            connect(named);
+            coordinator.redirect(moved.getLeader());
+            connect();
         } else {
             retry();
         }
@@ -389,7 +385,7 @@ public final class GroupMember {
             left.complete(true);
         } else if (fenced.getReason() == FencedReason.SESSION_TIMED_OUT) {
             id = newId(random);
-            connect(coordinator);
+            connect();
         } else {
             end(Fault.of(ErrorCode.FENCED, "group/" + settings.group(), fenced.getMessage()));
         }

@@ -1,4 +1,4 @@
-package io.millrace.client.lanes;
+package io.millrace.member;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;

@@ -1,9 +1,13 @@
-package io.millrace.client.lanes;
+package io.millrace.member;
 
+import io.millrace.record.KeyHash;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The progress of a partition: all offsets below the position are finished, and from there to the end all except the
@@ -29,7 +33,7 @@ public record Progress(long position, long end, List<Long> unfinished, Map<Integ
     }
 
     /** @param unfinished in ascending order */
-    static Progress of(long end, Collection<Long> unfinished, Map<Integer, Long> keys) {
+    public static Progress of(long end, Collection<Long> unfinished, Map<Integer, Long> keys) {
         long position = Stream.concat(unfinished.stream().limit(1), keys.values().stream())
                 .min(Long::compare)
                 .orElse(end);
@@ -69,5 +73,22 @@ public record Progress(long position, long end, List<Long> unfinished, Map<Integ
      */
     public Progress within(long logEnd) {
         return end <= logEnd ? this : at(position);
+    }
+
+    /** Returns whether the record with this offset and key need not be handled again. */
+    public boolean isFinished(long offset, byte @Nullable [] key) {
+        return offset < end
+                && Collections.binarySearch(unfinished, offset) < 0
+                && (key == null || offset < keys.getOrDefault(KeyHash.murmur2(key), Long.MAX_VALUE));
+    }
+
+    /** Returns the progress after all records below this offset have finished too. */
+    public Progress finishedBelow(long offset) {
+        if (offset >= end) {
+            return at(offset);
+        }
+        Map<Integer, Long> later = new HashMap<>();
+        keys.forEach((hash, from) -> later.put(hash, Math.max(from, offset)));
+        return of(end, unfinished.stream().filter(each -> each >= offset).toList(), later);
     }
 }

@@ -1,6 +1,5 @@
-package io.millrace.client.member;
+package io.millrace.member;
 
-import io.millrace.client.cluster.Backoff;
 import io.millrace.v1.StartPoint;
 import java.util.List;
 
@@ -23,5 +22,4 @@ public record MemberSettings(
         int sessionMillis,
         int handoverMillis,
         boolean isByLag,
-        boolean leavesOnClose,
-        Backoff backoff) {}
+        boolean leavesOnClose) {}

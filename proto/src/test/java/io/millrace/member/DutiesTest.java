@@ -1,9 +1,8 @@
-package io.millrace.client.member;
+package io.millrace.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.millrace.client.consume.PartitionId;
 import io.millrace.testing.Seeds;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.millrace.client.member;
+package io.millrace.member;
 
 import com.google.protobuf.ByteString;
 import java.util.Collection;

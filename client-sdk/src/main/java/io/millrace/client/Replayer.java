@@ -1,0 +1,181 @@
+package io.millrace.client;
+
+import com.google.protobuf.ByteString;
+import io.millrace.client.cluster.ClusterView;
+import io.millrace.client.cluster.TopicImage;
+import io.millrace.client.consume.Distance;
+import io.millrace.client.consume.FetchSession;
+import io.millrace.replay.Bound;
+import io.millrace.replay.ReplayPlan;
+import io.millrace.replay.ReplayPlanner;
+import io.millrace.replay.Span;
+import io.millrace.v1.Mark;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs a {@link Replay} on a consumer that has no partitions yet. Owned by the consumer's thread. */
+final class Replayer {
+    private static final Logger LOG = LoggerFactory.getLogger(Replayer.class);
+
+    /** The interval of checks for added partitions, and the timeout of their claim. */
+    private static final long CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Replay replay;
+    private final Consumer consumer;
+    private final FetchSession session;
+    private final ClusterView cluster;
+    private final Positions positions;
+    private final ByteString claimant;
+    private final ByteString topicId;
+    private final AddedPartitions added;
+    private final Bookmark end;
+    private final List<String> warnings;
+    private long nextCheckNanos;
+    private boolean hasPolled;
+
+    /** Blocks while it claims the partitions and looks up their offsets. */
+    Replayer(
+            Replay replay,
+            ReplayPlanner planner,
+            Consumer consumer,
+            FetchSession session,
+            ClusterView cluster,
+            Positions positions,
+            ByteString claimant) {
+        this.replay = replay;
+        this.consumer = consumer;
+        this.session = session;
+        this.cluster = cluster;
+        this.positions = positions;
+        this.claimant = claimant;
+        this.topicId = planner.topicId();
+        this.added = new AddedPartitions(
+                cluster, replay.follows && replay.partitions.isEmpty() ? List.of(replay.topic) : List.of());
+        this.nextCheckNanos = cluster.nanos() + CHECK_NANOS;
+
+        List<Integer> numbers = replay.partitions.isEmpty()
+                ? IntStream.range(0, planner.partitionCount()).boxed().toList()
+                : replay.partitions;
+        Map<TopicPartition, ClaimedPosition> claims = replay.group != null && replay.from instanceof Bound.Point start
+                ? positions.claim(replay.group, claimant, partitions(replay.topic, numbers), start.point())
+                : Map.of();
+        ReplayPlan plan = planner.plan(
+                numbers,
+                start(replay.from, numbers, claims),
+                replay.follows ? null : Objects.requireNonNullElse(replay.to, Bound.END));
+        for (Span span : plan.spans()) {
+            TopicPartition partition = new TopicPartition(replay.topic, span.partition());
+            consumer.add(partition, topicId, span, claims.get(partition));
+        }
+        this.end = new Bookmark(plan.end());
+        this.warnings = plan.warnings();
+        warnings.forEach(warning -> LOG.warn("{}", warning));
+    }
+
+    static ReplayPlanner planner(TopicImage topic, Admin admin, ConsumerConfig config) {
+        return new ReplayPlanner(
+                topic.name(),
+                topic.id(),
+                topic.partitionCount(),
+                config.isolation() == ConsumerConfig.Isolation.READ_UNCOMMITTED,
+                (numbers, point) -> {
+                    List<TopicPartition> partitions = partitions(topic.name(), numbers);
+                    return partitions.stream()
+                            .map(admin.listOffsets(partitions, point)::get)
+                            .toList();
+                });
+    }
+
+    static List<TopicPartition> partitions(String topic, List<Integer> numbers) {
+        return numbers.stream().map(number -> new TopicPartition(topic, number)).toList();
+    }
+
+    /** A start offset is not looked up, so that its fetch applies {@code out.of.range}, as after a seek. */
+    private static Bound start(Bound from, List<Integer> numbers, Map<TopicPartition, ClaimedPosition> claims) {
+        Map<Integer, Long> offsets = new HashMap<>();
+        if (!claims.isEmpty()) {
+            claims.forEach((partition, claim) -> offsets.put(partition.partition(), claim.position()));
+            return new Bound.Committed(offsets);
+        }
+        if (from instanceof Bound.Point at && at.point().hasOffset()) {
+            numbers.forEach(number -> offsets.put(number, at.point().getOffset()));
+            return new Bound.Marks(Bookmark.of(offsets).message);
+        }
+        return from;
+    }
+
+    /** Stops waiting when the replay catches up, because its last offsets may have no records. */
+    List<ConsumerRecord> poll(long timeoutNanos, int maxRecords) {
+        boolean awaitsEnd = !session.distance().isCaughtUp() || !(hasPolled || replay.follows);
+        hasPolled = true;
+        long deadline = cluster.nanos() + timeoutNanos;
+        session.awaitEnd(awaitsEnd);
+        try {
+            while (true) {
+                addPartitionsIfDue();
+                long left = Math.max(0, deadline - cluster.nanos());
+                List<ConsumerRecord> records = consumer.read(Math.min(left, CHECK_NANOS), maxRecords);
+                if (!records.isEmpty()
+                        || consumer.isWokenUp()
+                        || left == 0
+                        || (awaitsEnd && session.distance().isCaughtUp())) {
+                    return records;
+                }
+            }
+        } finally {
+            session.awaitEnd(false);
+        }
+    }
+
+    private void addPartitionsIfDue() {
+        if (cluster.nanos() - nextCheckNanos < 0) {
+            return;
+        }
+        nextCheckNanos = cluster.nanos() + CHECK_NANOS;
+        List<TopicPartition> fresh = added.beside(consumer.assignment());
+        if (replay.group == null) {
+            fresh.forEach(each -> consumer.add(each, topicId, Span.endless(each.partition(), 0), null));
+        } else if (!fresh.isEmpty()
+                && consumer.assignment().stream()
+                        .noneMatch(each -> consumer.failure(each) instanceof FencedException)) {
+            claim(replay.group, fresh);
+            nextCheckNanos = cluster.nanos() + CHECK_NANOS;
+        }
+    }
+
+    private void claim(String group, List<TopicPartition> fresh) {
+        List<MillraceException> refusals = new ArrayList<>();
+        MillraceException open = positions.tryClaim(
+                group,
+                claimant,
+                fresh.stream().collect(Collectors.toMap(each -> each, each -> 0L)),
+                CHECK_NANOS,
+                (each, claim) -> consumer.add(each, topicId, Span.endless(each.partition(), claim.position()), claim),
+                (each, why) -> refusals.add(why));
+        if (open != null && !open.code().isRetryable() && !(open instanceof IndeterminateException)) {
+            refusals.add(open);
+        }
+        if (!refusals.isEmpty()) {
+            throw refusals.get(0);
+        }
+    }
+
+    /** Returns the marks of the bookmark from which the replay has resumed, also of partitions that it does not read. */
+    Map<Integer, Mark> resumedMarks() {
+        return replay.from instanceof Bound.Marks marks ? marks.bookmark().getMarksMap() : Map.of();
+    }
+
+    ReplayProgress progress() {
+        Distance distance = session.distance();
+        return new ReplayProgress(
+                distance.total() - distance.remaining(), distance.total(), distance.isCaughtUp(), end, warnings);
+    }
+}

@@ -1,0 +1,351 @@
+package io.millrace.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import com.google.protobuf.ByteString;
+import io.millrace.error.ErrorCode;
+import io.millrace.record.BatchBuilder;
+import io.millrace.record.BatchHeader;
+import io.millrace.record.Compression;
+import io.millrace.testing.AlsoNightly;
+import io.millrace.testing.Seeds;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * An application stores records together with their bookmark, and resumes there after crashes. Meanwhile the topic has
+ * appends, batches without records, trims, elections, truncations and added partitions, and is created again. The application
+ * gets each record of its range once and in order, or a true error. Each replay catches up, and never too early.
+ */
+@Timeout(120)
+class ReplayModelTest {
+    @Seeds(60)
+    @AlsoNightly
+    void storesEachRecordOnceOrReportsTheLoss(long seed) throws IOException {
+        try (FakeCluster cluster = new FakeCluster()) {
+            Run run = new Run(cluster, new SplittableRandom(seed));
+            for (int i = 0; i < 120; i++) {
+                run.step();
+            }
+            run.finish();
+        }
+    }
+
+    /** The oracle of one partition. A record's timestamp is unique, and identifies it. */
+    private static final class Log {
+        /** The record at each offset, including trimmed ones. */
+        private final List<Long> written = new ArrayList<>();
+
+        /** The records of the offsets that the application has passed. */
+        private final List<Long> passed = new ArrayList<>();
+
+        /** The records before the end of the replay, when that was chosen. */
+        private List<Long> beforeEnd = List.of();
+
+        private boolean isAtStart;
+
+        boolean hasLost(List<Long> records) {
+            return records.size() > written.size()
+                    || !written.subList(0, records.size()).equals(records);
+        }
+    }
+
+    private static final class Run {
+        private final FakeCluster cluster;
+        private final SplittableRandom random;
+        private final MillraceClient client;
+        private final List<Log> logs = new ArrayList<>();
+        private final Set<Long> emptied = new HashSet<>();
+        private long records;
+        private Consumer consumer;
+        private @Nullable String saved;
+        private @Nullable Bookmark end;
+        private boolean follows;
+
+        Run(FakeCluster cluster, SplittableRandom random) {
+            this.cluster = cluster;
+            this.random = random;
+            this.client = cluster.connect();
+            this.consumer = client.newConsumer();
+            create();
+            restart();
+        }
+
+        void step() {
+            int partition = random.nextInt(logs.size());
+            switch (random.nextInt(40)) {
+                case 0, 1, 2, 3, 4, 5, 6, 7, 8, 9 -> append(partition, random.nextInt(4) == 0);
+                case 10, 11 -> compact(partition);
+                case 12 ->
+                    cluster.trim(
+                            partition, random.nextLong(cluster.logStart(partition), cluster.logEnd(partition) + 1));
+                case 13, 14, 15 -> cluster.lead(partition, random.nextInt(1, 3));
+                case 16 -> truncate(partition);
+                case 17 -> addPartition();
+                case 18 -> createAgain();
+                case 19, 20, 21 -> crash();
+                case 22, 23 -> catchUp();
+                case 24 -> rollBack();
+                default -> poll();
+            }
+        }
+
+        private void change(int partition, java.util.function.Consumer<FakePartition> action) {
+            cluster.brokers.get(0).with("t", partition, action);
+        }
+
+        private void create() {
+            cluster.create(random.nextInt(1, 4));
+            logs.clear();
+            for (int partition = 0; partition < cluster.partitions(); partition++) {
+                logs.add(new Log());
+                if (random.nextBoolean()) {
+                    append(partition, false);
+                }
+            }
+        }
+
+        private void append(int partition, boolean isAborted) {
+            BatchBuilder batch = new BatchBuilder(1024);
+            for (int i = random.nextInt(1, 12); i > 0; i--) {
+                batch.append(++records, null, new byte[100]);
+                logs.get(partition).written.add(records);
+            }
+            byte[] bytes = ByteString.copyFrom(batch.build(Compression.NONE)).toByteArray();
+            change(partition, log -> {
+                log.append(bytes, cluster.state.leader("t", partition).epoch());
+                if (isAborted) {
+                    empty(partition, log, log.batchCount() - 1);
+                }
+            });
+        }
+
+        private void empty(int partition, FakePartition log, int index) {
+            BatchHeader batch = log.headers().get(index);
+            emptied.addAll(logs.get(partition).written.subList((int) batch.baseOffset(), (int) batch.lastOffset() + 1));
+            log.empty(index);
+        }
+
+        private void compact(int partition) {
+            change(partition, log -> {
+                if (log.batchCount() > 0) {
+                    empty(partition, log, random.nextInt(log.batchCount()));
+                }
+            });
+        }
+
+        private void addPartition() {
+            if (logs.size() < 5) {
+                cluster.state.addPartition("t");
+                logs.add(new Log());
+            }
+        }
+
+        /** The application is down meanwhile, so that it has no prefetched records of the lost log. */
+        private void truncate(int partition) {
+            consumer.close();
+            List<Long> written = logs.get(partition).written;
+            change(partition, log -> {
+                if (log.batchCount() > 1) {
+                    long offset = log.headers()
+                            .get(random.nextInt(1, log.batchCount()))
+                            .baseOffset();
+                    log.truncate(offset);
+                    written.subList((int) offset, written.size()).clear();
+                }
+            });
+            cluster.lead(partition, random.nextInt(1, 3));
+            for (int i = random.nextInt(4); i > 0; i--) {
+                append(partition, false);
+            }
+            restart();
+            catchUp();
+        }
+
+        private void createAgain() {
+            if (saved != null && random.nextBoolean()) {
+                create();
+                end = null;
+                assertThatThrownBy(this::restart)
+                        .isInstanceOfSatisfying(
+                                InvalidRequestException.class,
+                                e -> assertThat(e.code()).isEqualTo(ErrorCode.UNKNOWN_TOPIC));
+                saved = null;
+                restart();
+            }
+        }
+
+        /** The records of the last poll are not stored. */
+        private void crash() {
+            pollAndForget();
+            if (random.nextBoolean()) {
+                end = null;
+            }
+            restart();
+        }
+
+        /** The application's transaction fails, and it seeks back to its bookmark. */
+        private void rollBack() {
+            Bookmark before = consumer.bookmark();
+            pollAndForget();
+            consumer.assignment().forEach(each -> consumer.seek(each, before));
+        }
+
+        private void pollAndForget() {
+            Throwable failure = catchThrowable(() -> consumer.poll(Duration.ofMillis(2)));
+            if (failure != null) {
+                assertThat(failure).isInstanceOf(OffsetOutOfRangeException.class);
+            }
+        }
+
+        private void restart() {
+            consumer.close();
+            consumer = client.newConsumer(ConsumerConfig.builder()
+                    .maxPollRecords(random.nextInt(1, 20))
+                    .maxWait(Duration.ofMillis(20))
+                    .prefetchBytes(64 << 10)
+                    .fetchBytes(1 << random.nextInt(10, 16))
+                    .build());
+            Replay replay = saved == null ? Replay.of("t") : Replay.of("t").from(Bookmark.parse(saved));
+            if (saved == null) {
+                logs.forEach(log -> log.isAtStart = true);
+            }
+            if (end != null) {
+                Replay bounded = replay.to(end);
+                Throwable failure = catchThrowable(() -> consumer.replay(bounded));
+                if (failure == null) {
+                    return;
+                }
+                assertThat(failure).isInstanceOf(OffsetOutOfRangeException.class);
+                assertThat(logs).anyMatch(log -> log.hasLost(log.beforeEnd));
+            }
+            follows = random.nextInt(3) == 0;
+            // A time can cut a batch in two.
+            long time = follows || random.nextBoolean() || logs.stream().anyMatch(log -> log.hasLost(log.passed))
+                    ? Long.MAX_VALUE
+                    : random.nextLong(
+                                    logs.stream()
+                                            .flatMap(log -> log.passed.stream())
+                                            .max(Long::compare)
+                                            .orElse(0L),
+                                    records + 1)
+                            + 1;
+            consumer.replay(
+                    follows
+                            ? replay.follow()
+                            : time == Long.MAX_VALUE ? replay : replay.to(StartAt.time(Instant.ofEpochMilli(time))));
+            for (int partition = 0; partition < logs.size(); partition++) {
+                Log log = logs.get(partition);
+                change(
+                        partition,
+                        stored -> log.beforeEnd = List.copyOf(log.written.subList(0, (int) stored.offsetAt(time))));
+            }
+            end = follows ? null : consumer.progress().end();
+        }
+
+        private void poll() {
+            try {
+                for (ConsumerRecord record : consumer.poll(Duration.ofMillis(2))) {
+                    Log log = logs.get(record.partition());
+                    pass(record.partition(), record.offset());
+                    log.passed.add(record.timestampMillis());
+                    log.isAtStart = false;
+                    assertThat(log.hasLost(log.passed))
+                            .as("a record follows a loss without an error")
+                            .isFalse();
+                    if (!follows) {
+                        assertThat(log.beforeEnd).contains(record.timestampMillis());
+                    }
+                }
+                save();
+            } catch (OffsetOutOfRangeException e) {
+                save();
+                recover(e);
+            }
+        }
+
+        private void save() {
+            Bookmark bookmark = consumer.bookmark();
+            saved = bookmark.toString();
+            bookmark.offsets().forEach((partition, next) -> {
+                pass(partition, next);
+                logs.get(partition).isAtStart &= next == 0;
+            });
+        }
+
+        /** Checks that the application may move to this offset without a record. */
+        private void pass(int partition, long offset) {
+            Log log = logs.get(partition);
+            assertThat(offset)
+                    .as("the next offset of partition %d", partition)
+                    .isGreaterThanOrEqualTo(log.passed.size());
+            for (int skipped = log.passed.size(); skipped < offset; skipped++) {
+                long record = log.written.get(skipped);
+                assertThat(emptied.contains(record) || (log.isAtStart && skipped < cluster.logStart(partition)))
+                        .as("offset %d of partition %d may be skipped", skipped, partition)
+                        .isTrue();
+                log.passed.add(record);
+            }
+        }
+
+        private void recover(OffsetOutOfRangeException error) {
+            TopicPartition partition = error.topicPartition();
+            Log log = logs.get(partition.partition());
+            if (error.logStart() < 0) {
+                assertThat(log.hasLost(log.beforeEnd)).as("%s is true", error).isTrue();
+                end = null;
+                restart();
+                return;
+            }
+            if (log.hasLost(log.passed)) {
+                log.passed.subList((int) error.lostFrom(), log.passed.size()).clear();
+                assertThat(log.hasLost(log.passed))
+                        .as("%s omits lost records", error)
+                        .isFalse();
+                consumer.seek(partition, error.lostFrom());
+            } else {
+                assertThat((long) log.passed.size())
+                        .as("%s is true", error)
+                        .isLessThan(cluster.logStart(partition.partition()));
+                consumer.seek(partition, error.logStart());
+                log.passed.addAll(log.written.subList(log.passed.size(), (int) consumer.position(partition)));
+            }
+            save();
+        }
+
+        private void catchUp() {
+            long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
+            while (!consumer.progress().isCaughtUp()) {
+                assertThat(deadline - System.nanoTime())
+                        .as("the time left to catch up")
+                        .isPositive();
+                poll();
+            }
+            save();
+            assertThat(consumer.progress().done()).isEqualTo(consumer.progress().total());
+            assertThat(logs).allSatisfy(log -> {
+                assertThat(log.passed).hasSizeGreaterThanOrEqualTo(log.beforeEnd.size());
+                assertThat(log.hasLost(log.passed))
+                        .as("caught up behind a truncation")
+                        .isFalse();
+            });
+        }
+
+        void finish() {
+            catchUp();
+            end = null;
+            restart();
+            catchUp();
+        }
+    }
+}
