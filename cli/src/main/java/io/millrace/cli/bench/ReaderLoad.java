@@ -4,12 +4,12 @@ import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
+import io.millrace.client.Replay;
 import io.millrace.client.TopicPartition;
 import io.millrace.common.Threads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
@@ -73,11 +73,10 @@ public final class ReaderLoad implements AutoCloseable {
     private void run() {
         try (MillraceClient client = connections.get();
                 Consumer consumer = client.newConsumer()) {
-            consumer.assign(partitions);
             if (from == From.START) {
-                consumer.seekToStart(partitions);
-                replay(consumer, consumer.endOffsets(partitions));
+                replay(consumer);
             } else {
+                consumer.assign(partitions);
                 consumer.seekToEnd(partitions);
                 tail(consumer);
             }
@@ -91,17 +90,12 @@ public final class ReaderLoad implements AutoCloseable {
         }
     }
 
-    private void replay(Consumer consumer, Map<TopicPartition, Long> ends) {
-        while (!isClosed) {
-            List<ConsumerRecord> records = consumer.poll(POLL);
-            for (ConsumerRecord record : records) {
+    private void replay(Consumer consumer) {
+        consumer.replay(Replay.of(partitions.get(0).topic()));
+        while (!isClosed && !consumer.progress().isCaughtUp()) {
+            for (ConsumerRecord record : consumer.poll(POLL)) {
                 byte[] value = record.value();
                 meter.count(value == null ? 0 : value.length);
-            }
-            // The position checks of all partitions cost more than a poll: check only after an empty poll.
-            if (records.isEmpty()
-                    && ends.entrySet().stream().allMatch(end -> consumer.position(end.getKey()) >= end.getValue())) {
-                return;
             }
         }
     }

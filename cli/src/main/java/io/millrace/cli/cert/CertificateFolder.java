@@ -2,16 +2,15 @@ package io.millrace.cli.cert;
 
 import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
+import io.millrace.output.AtomicFile;
 import io.millrace.tls.Authority;
 import io.millrace.tls.BrokerUri;
 import io.millrace.tls.Identity;
 import io.millrace.tls.Pem;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -114,7 +113,7 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
             append(yaml, broker + ".key", folder(broker).resolve(KEY));
         }
         Path file = root.resolve(name + ".yaml");
-        replaceSecret(file, yaml.toString());
+        AtomicFile.replaceSecret(file, yaml.toString());
         return file;
     }
 
@@ -134,8 +133,8 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
         Identity identity = authority().user(name, now, validity, random);
         Path folder = root.resolve("users").resolve(name);
         Files.createDirectories(folder);
-        replaceSecret(folder.resolve("user.key"), Pem.text(identity.key()));
-        replace(folder.resolve("user.pem"), text(identity.certificate()));
+        AtomicFile.replaceSecret(folder.resolve("user.key"), Pem.text(identity.key()));
+        AtomicFile.replace(folder.resolve("user.pem"), text(identity.certificate()));
         Files.copy(root.resolve(AUTHORITIES), folder.resolve(AUTHORITIES), StandardCopyOption.REPLACE_EXISTING);
         return folder;
     }
@@ -190,37 +189,21 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
         for (X509Certificate each : earlier) {
             all += text(each);
         }
-        replace(root.resolve(AUTHORITIES), all);
-        replaceSecret(root.resolve(AUTHORITY_KEY), Pem.text(authority.identity().key()));
+        AtomicFile.replace(root.resolve(AUTHORITIES), all);
+        AtomicFile.replaceSecret(
+                root.resolve(AUTHORITY_KEY), Pem.text(authority.identity().key()));
     }
 
     private void write(int broker, Identity identity) throws IOException, GeneralSecurityException {
         Path folder = folder(broker);
         Files.createDirectories(folder);
-        replaceSecret(folder.resolve(KEY), Pem.text(identity.key()));
-        replace(folder.resolve(CERTIFICATE), text(identity.certificate()));
+        AtomicFile.replaceSecret(folder.resolve(KEY), Pem.text(identity.key()));
+        AtomicFile.replace(folder.resolve(CERTIFICATE), text(identity.certificate()));
         Files.copy(root.resolve(AUTHORITIES), folder.resolve(AUTHORITIES), StandardCopyOption.REPLACE_EXISTING);
     }
 
     private static String text(X509Certificate certificate) throws GeneralSecurityException {
         return Pem.text(certificate);
-    }
-
-    private static void replace(Path file, String text) throws IOException {
-        Path half = file.resolveSibling(file.getFileName() + ".new");
-        Files.writeString(half, text, StandardCharsets.US_ASCII);
-        Files.move(half, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    }
-
-    /** Writes a file that only its owner can read. */
-    private static void replaceSecret(Path file, String text) throws IOException {
-        Path half = file.resolveSibling(file.getFileName() + ".new");
-        Files.deleteIfExists(half);
-        if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            Files.createFile(half, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        }
-        Files.writeString(half, text, StandardCharsets.US_ASCII);
-        Files.move(half, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 
     /**

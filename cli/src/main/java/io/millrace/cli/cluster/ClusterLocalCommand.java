@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
             "  millrace cluster local --nodes 3 --data ./cluster --port 9000",
             "",
             "Broker N uses consecutive ports starting at PORT + 10 * (N - 1), in this order: gRPC,"
-                    + " HTTP, cluster, Raft, payload, Kafka, schema registry."
+                    + " HTTP, cluster, Raft, payload, Kafka, schema registry. Its process ID is in DIR/broker-N/pid."
         })
 final class ClusterLocalCommand extends TerminalCommand {
     @Option(

@@ -101,7 +101,7 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
                         + " without --create-topic.";
             case OFFSET_OUT_OF_RANGE ->
                 "Show the available offsets with 'millrace topic describe TOPIC', or use --from start to"
-                        + " read from the earliest one.";
+                        + " read from the earliest one. To continue with a bookmark or a group, add --skip-lost to 'millrace consume'.";
             case SHARD_UNAVAILABLE -> isOfConnection(failure) ? unreached(text(failure), bootstrap) : "";
             case DEADLINE_EXCEEDED, NOT_LEADER, STOPPING -> unreached(text(failure), bootstrap);
             case UNAUTHENTICATED ->

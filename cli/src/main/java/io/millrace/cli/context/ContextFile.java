@@ -1,15 +1,14 @@
 package io.millrace.cli.context;
 
 import io.millrace.client.TlsConfig;
+import io.millrace.output.AtomicFile;
 import io.millrace.text.Utf8Text;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Map;
 import java.util.Properties;
 import java.util.SortedMap;
@@ -119,9 +118,7 @@ public record ContextFile(Path folder) {
             }
         });
         Files.createDirectories(folder);
-        Path half = Files.createTempFile(folder, "contexts", ".new");
         // A path can contain backslashes, which start escape sequences in a properties file.
-        Files.writeString(half, text.toString().replace("\\", "\\\\"), StandardCharsets.UTF_8);
-        Files.move(half, folder.resolve(NAME), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        AtomicFile.replaceSecret(folder.resolve(NAME), text.toString().replace("\\", "\\\\"));
     }
 }

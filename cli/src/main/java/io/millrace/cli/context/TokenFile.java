@@ -1,15 +1,14 @@
 package io.millrace.cli.context;
 
+import io.millrace.output.AtomicFile;
 import io.millrace.text.Utf8Text;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.StringReader;
-import java.io.Writer;
-import java.nio.charset.StandardCharsets;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.Map;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
@@ -41,12 +40,9 @@ public record TokenFile(Path folder) {
             tokens.setProperty(bootstrap, token);
         }
         Files.createDirectories(folder);
-        // a temporary file belongs to its owner alone
-        Path half = Files.createTempFile(folder, "tokens", ".new");
-        try (Writer writer = Files.newBufferedWriter(half, StandardCharsets.UTF_8)) {
-            tokens.store(writer, "Written by 'millrace login'. Each token grants the permissions of its user.");
-        }
-        Files.move(half, folder.resolve(NAME), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        StringWriter text = new StringWriter();
+        tokens.store(text, "Written by 'millrace login'. Each token grants the permissions of its user.");
+        AtomicFile.replaceSecret(folder.resolve(NAME), text.toString());
     }
 
     private Properties read() throws IOException {

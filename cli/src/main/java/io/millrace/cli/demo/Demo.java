@@ -4,9 +4,9 @@ import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Progress;
 import io.millrace.cli.output.Style;
 import io.millrace.cli.output.Table;
-import io.millrace.cli.source.ConsumerSource;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Consumer;
+import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
@@ -21,14 +21,11 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.OffsetDateTime;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +35,8 @@ public final class Demo {
     private static final String GROUP = "demo";
     private static final int PARTITIONS = 6;
     private static final int SHOWN_ORIGINS = 8;
+    private static final Duration POLL = Duration.ofMillis(200);
+    private static final io.millrace.client.Replay ALL_EVENTS = io.millrace.client.Replay.of(TOPIC);
 
     private final Console console;
     private final Flights flights;
@@ -172,14 +171,10 @@ public final class Demo {
                 List.of());
     }
 
-    private Replay replayFromStart(MillraceClient client, String title) throws IOException {
+    private Replay replayFromStart(MillraceClient client, String title) {
         console.chapter(title);
         Replay replay = new Replay(flights, flight -> true);
-        try (Consumer consumer = client.newConsumer()) {
-            consumer.assign(partitions());
-            consumer.seekToStart(partitions());
-            readToEnd(consumer, partitions(), replay);
-        }
+        readToEnd(client, ALL_EVENTS, replay);
         checks.equal("events:", FlightFacts.EVENTS, replay.events());
         checks.equal("total delay in minutes:", FlightFacts.DELAY_SUM_MINUTES, replay.delaySumMinutes());
         checks.equal("origins:", FlightFacts.ORIGINS, replay.origins());
@@ -210,23 +205,17 @@ public final class Demo {
                                 .sum()));
     }
 
-    private void replayFromTime(MillraceClient client) throws IOException {
+    private void replayFromTime(MillraceClient client) {
         console.chapter("Replay from " + FlightFacts.LATER);
         OffsetDateTime time = OffsetDateTime.parse(FlightFacts.LATER);
         long timeMillis = time.toInstant().toEpochMilli();
         Replay replay = new Replay(flights, flight -> flight.timestampMillis() >= timeMillis);
-        try (Consumer consumer = client.newConsumer()) {
-            consumer.assign(partitions());
-            for (TopicPartition partition : partitions()) {
-                consumer.seekToTime(partition, time.toInstant());
-            }
-            readToEnd(consumer, partitions(), replay);
-        }
+        readToEnd(client, ALL_EVENTS.from(StartAt.time(time.toInstant())), replay);
         checks.equal("events since that time:", FlightFacts.EVENTS_LATER, replay.events());
         checks.none("each origin's events are in file order", replay.problem());
     }
 
-    private void replayOneKey(MillraceClient client, Optional<Replay.Seen> largest) throws IOException {
+    private void replayOneKey(MillraceClient client, Optional<Replay.Seen> largest) {
         if (largest.isEmpty()) {
             return;
         }
@@ -234,42 +223,45 @@ public final class Demo {
         TopicPartition partition = new TopicPartition(TOPIC, largest.get().partition());
         console.chapter("Replay one key: " + origin + ", reading only partition " + partition.partition());
         Replay replay = new Replay(flights, flight -> flight.origin().equals(origin));
-        try (Consumer consumer = client.newConsumer()) {
-            consumer.assign(List.of(partition));
-            readToEnd(consumer, List.of(partition), replay);
-        }
+        readToEnd(client, ALL_EVENTS.partitions(partition.partition()), replay);
         checks.equal("events from " + origin + ":", replay.expected(), replay.events());
         checks.none("the events are in file order", replay.problem());
     }
 
-    private void readToEnd(Consumer consumer, List<TopicPartition> partitions, Replay replay) throws IOException {
-        Map<TopicPartition, Long> ends = consumer.endOffsets(partitions);
+    /** Returns a consumer that fails if the broker stays unreachable. */
+    private static Consumer newConsumer(MillraceClient client) {
+        return client.newConsumer(client.config().consumer().toBuilder()
+                .troubleTimeout(Duration.ofMinutes(1))
+                .build());
+    }
+
+    private void readToEnd(MillraceClient client, io.millrace.client.Replay range, Replay replay) {
         Progress progress = console.progress("events");
-        AtomicLong records = new AtomicLong();
-        AtomicLong bytes = new AtomicLong();
-        new Reading(new ConsumerSource(consumer, false), ends, console.nanos())
-                .read(
-                        record -> {
-                            replay.accept(record);
-                            byte[] value = record.value();
-                            records.incrementAndGet();
-                            bytes.addAndGet(value == null ? 0 : value.length);
-                        },
-                        count -> {
-                            progress.update(count, -1);
-                            return false;
-                        });
+        long records = 0;
+        long bytes = 0;
+        try (Consumer consumer = newConsumer(client)) {
+            consumer.replay(range);
+            while (!consumer.progress().isCaughtUp()) {
+                for (ConsumerRecord record : consumer.poll(POLL)) {
+                    replay.accept(record);
+                    byte[] value = record.value();
+                    records++;
+                    bytes += value == null ? 0 : value.length;
+                }
+                progress.update(records, -1);
+            }
+        }
         Duration took = progress.elapsed();
         progress.clear();
-        console.say(speed(records.get(), bytes.get(), took));
+        console.say(speed(records, bytes, took));
     }
 
     private void readAsGroupThroughKill(MillraceClient client) throws IOException, InterruptedException {
         console.chapter("Consume as group '" + GROUP + "', and kill the broker halfway");
         Replay replay = new Replay(flights, flight -> true);
         long half = flights.events().size() / 2;
-        try (Consumer consumer = client.newConsumer()) {
-            readAsGroup(consumer, replay, count -> count >= half);
+        try (Consumer consumer = newConsumer(client)) {
+            readAsGroup(consumer, replay, half);
             console.say(Figures.count(replay.events()) + " events read and committed");
             long pid = broker.pid();
             broker.kill();
@@ -279,30 +271,23 @@ public final class Demo {
         console.say("restarted as process " + broker.pid() + " with the same data directory, ready after "
                 + Figures.duration(took));
         long before = replay.events();
-        boolean atEnd;
-        try (Consumer consumer = client.newConsumer()) {
-            atEnd = readAsGroup(consumer, replay, count -> false);
+        try (Consumer consumer = newConsumer(client)) {
+            readAsGroup(consumer, replay, Long.MAX_VALUE);
         }
         console.say("a second group member resumed from the committed offsets and read the remaining "
                 + Figures.count(replay.events() - before) + " events");
         checks.equal("events delivered to the group exactly once:", FlightFacts.EVENTS, replay.events());
-        checks.none(
-                "each origin's events are in file order, despite the crash",
-                atEnd ? replay.problem() : Optional.of("the group did not reach the end of the topic"));
+        checks.none("each origin's events are in file order, despite the crash", replay.problem());
     }
 
-    private boolean readAsGroup(Consumer consumer, Replay replay, LongPredicate enough) throws IOException {
-        consumer.claim(GROUP, partitions(), StartAt.start());
-        Map<TopicPartition, Long> ends = consumer.endOffsets(partitions());
-        return new Reading(new ConsumerSource(consumer, true), ends, console.nanos()).read(replay::accept, enough);
-    }
-
-    private static List<TopicPartition> partitions() {
-        List<TopicPartition> all = new ArrayList<>();
-        for (int partition = 0; partition < PARTITIONS; partition++) {
-            all.add(new TopicPartition(TOPIC, partition));
+    /** Commits records before they count, so that those that have counted are not read again after a crash. */
+    private static void readAsGroup(Consumer consumer, Replay replay, long enough) {
+        consumer.replay(ALL_EVENTS.group(GROUP));
+        while (!consumer.progress().isCaughtUp() && replay.events() < enough) {
+            List<ConsumerRecord> records = consumer.poll(POLL);
+            consumer.commit();
+            records.forEach(replay::accept);
         }
-        return all;
     }
 
     private static String speed(long events, long bytes, Duration took) {

@@ -34,7 +34,7 @@ final class LocalBroker {
 
     /**
      * @param launcher the command that starts a broker, without the broker's options
-     * @param directory with the data and the ready file
+     * @param directory with the data, the ready file and the PID file
      * @param port the first of seven
      * @param lines receives each line of output, on one thread
      */
@@ -102,6 +102,10 @@ final class LocalBroker {
         return port + 2;
     }
 
+    private Path pidFile() {
+        return directory.resolve("pid");
+    }
+
     private Path ready() {
         return directory.resolve("ready");
     }
@@ -123,6 +127,7 @@ final class LocalBroker {
             started = builder.start();
             process = started;
         }
+        Files.writeString(pidFile(), started.pid() + "\n");
         Thread pump = Threads.daemon("broker-" + id + "-output", () -> pump(started));
         pump.start();
     }
@@ -134,6 +139,7 @@ final class LocalBroker {
                 lines.accept(line);
             }
             lines.accept("exited with code " + from.waitFor());
+            Files.deleteIfExists(pidFile());
         } catch (IOException e) {
             lines.accept("cannot read the broker's output: " + e);
         } catch (UncheckedIOException e) {

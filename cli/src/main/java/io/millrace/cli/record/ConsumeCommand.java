@@ -6,26 +6,28 @@ import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Interruption;
 import io.millrace.cli.command.Words;
 import io.millrace.cli.command.ZoneOption;
+import io.millrace.cli.output.Progress;
 import io.millrace.cli.output.RecordFormat;
-import io.millrace.cli.source.ConsumerSource;
+import io.millrace.cli.source.BookmarkFile;
 import io.millrace.cli.source.DecodedSource;
 import io.millrace.cli.source.Decoding;
-import io.millrace.cli.source.GrowingSource;
 import io.millrace.cli.source.RecordSource;
+import io.millrace.cli.source.ReplaySource;
 import io.millrace.cli.source.WatchedSource;
-import io.millrace.client.ClaimedPosition;
+import io.millrace.client.Bookmark;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerConfig;
-import io.millrace.client.FoundOffset;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.Replay;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -36,7 +38,7 @@ import picocli.CommandLine.Parameters;
         name = "consume",
         header = "Read records from a topic and print them.",
         description =
-                "Prints one record per line. Without --follow, stops after the last record that existed when the command started.",
+                "Prints one record per line. Without --follow or --to, stops after the last record that existed when the command started.",
         footer = {
             "",
             "Records are printed in offset order within a partition. Partitions are interleaved.",
@@ -49,6 +51,8 @@ import picocli.CommandLine.Parameters;
             "  millrace consume flights --max 10",
             "  millrace consume flights --from time:2001-01-08T00:00Z --format json | jq .value.delay",
             "  millrace consume flights --partition 3 --from offset:1000 --max 1",
+            "  millrace consume orders --from time:-2h --to time:-1h --progress > orders.txt",
+            "  millrace consume orders --bookmark orders.pos --follow",
             "  millrace consume orders --group billing --follow",
             "  millrace consume payments --decode --format json",
             "  millrace consume --queue task_queue"
@@ -78,10 +82,36 @@ public final class ConsumeCommand extends ClientCommand {
     @Option(
             names = "--from",
             paramLabel = "POSITION",
-            description = "Start position: start, end, offset:N (with --partition), or time:T for the first record"
-                    + " at or after T, such as time:2001-01-08T00:00Z, time:-1h or time:yesterday. With"
-                    + " --group, applies only if the group has no committed offset. Default: ${DEFAULT-VALUE}.")
+            description =
+                    "Start position: start, end, offset:N (with --partition), bookmark:FILE, or time:T for the first record"
+                            + " at or after T, such as time:2001-01-08T00:00Z, time:-1h or time:yesterday. With"
+                            + " --group, applies only if the group has no committed offset. Default: ${DEFAULT-VALUE}.")
     private String from = "start";
+
+    @Option(
+            names = "--to",
+            paramLabel = "POSITION",
+            description = "Stop before this position, which has the same forms as --from. Default: the end.")
+    private @Nullable String to;
+
+    @Option(
+            names = "--bookmark",
+            paramLabel = "FILE",
+            description =
+                    "Store the position of the printed records in this file. If it exists, resume there instead of at --from.")
+    private @Nullable Path bookmark;
+
+    @Option(
+            names = "--skip-lost",
+            description =
+                    "If unread records have expired or the log was truncated, print a warning and continue, instead of failing.")
+    private boolean skipsLost;
+
+    @Option(
+            names = "--progress",
+            description =
+                    "Always show the progress on standard error. By default, a terminal shows it unless the records go to a pipe.")
+    private boolean showsProgress;
 
     @Mixin
     private ZoneOption zone = new ZoneOption();
@@ -136,27 +166,38 @@ public final class ConsumeCommand extends ClientCommand {
             description = "Do not print the summary. Errors are still printed.")
     private boolean quiet;
 
-    private StartAt start = StartAt.start();
+    private ReplayPosition start = new ReplayPosition.Place(StartAt.start());
+    private @Nullable ReplayPosition end;
 
     @Override
     protected void check() {
         rejectIf(
                 topic.isEmpty() == (queue == null),
                 queue == null ? "Missing required parameter: 'TOPIC'" : "specify either TOPIC or --queue, not both");
-        try {
-            start = zone.place(from);
-        } catch (IllegalArgumentException e) {
-            throw usage("--from " + from + ": " + e.getMessage());
-        }
+        start = position("--from", from);
+        end = to == null ? null : position("--to", to);
         for (int partition : partitions) {
             rejectIf(partition < 0, "--partition must be 0 or more, not " + partition);
         }
         rejectIf(max != null && max < 0, "--max must be 0 or more, not " + max);
-        if (start instanceof StartAt.Offset && partitions.size() != 1) {
-            throw usage("--from offset:N requires exactly one --partition, because offsets are specific to a"
-                    + " partition");
-        }
         rejectIf(group != null && group.isEmpty(), "--group must not be empty");
+        rejectIf(follow && to != null, "specify either --to or --follow, not both");
+        rejectIf(
+                group != null && (bookmark != null || start instanceof ReplayPosition.Stored),
+                "a group resumes at its committed offsets; specify either --group or a bookmark, not both");
+    }
+
+    private ReplayPosition position(String option, String text) {
+        ReplayPosition position;
+        try {
+            position = ReplayPosition.parse(text, zone);
+        } catch (IllegalArgumentException e) {
+            throw usage(option + " " + text + ": " + e.getMessage());
+        }
+        rejectIf(
+                position.offset().isPresent() && partitions.size() != 1,
+                option + " offset:N requires exactly one --partition, because offsets are specific to a partition");
+        return position;
     }
 
     private RecordFormat recordFormat() {
@@ -173,7 +214,8 @@ public final class ConsumeCommand extends ClientCommand {
         if (queue != null) {
             topic = client.queues().describe(queue).queue().topic();
         }
-        List<TopicPartition> chosen = chosen(client);
+        BookmarkFile file = bookmark == null ? null : new BookmarkFile(bookmark);
+        Replay replay = replay(client, file == null ? Optional.empty() : file.readIfPresent());
         ConsumerConfig config = client.config().consumer().toBuilder()
                 .troubleTimeout(follow ? Duration.ZERO : client.config().requestTimeout())
                 .build();
@@ -182,15 +224,22 @@ public final class ConsumeCommand extends ClientCommand {
                     .isolation(ConsumerConfig.Isolation.READ_UNCOMMITTED)
                     .build();
         }
+        Progress progress = new Progress(
+                terminal.err(),
+                terminal.errIsTerminal()
+                        && (showsProgress || (!quiet && !terminal.rawOut().isPipe())),
+                showsProgress,
+                terminal.nanos(),
+                "records");
+        long limit = max == null ? Long.MAX_VALUE : max;
         try (Consumer consumer = client.newConsumer(config)) {
-            Map<TopicPartition, Long> positions = begin(client, consumer, chosen);
-            Map<TopicPartition, Long> ends = follow ? Map.of() : ends(client, chosen);
-            refuseOffsetBeyond(ends);
-            ConsumerSource polled = new ConsumerSource(consumer, group != null);
-            RecordSource source = follow ? WatchedSource.of(polled, terminal) : polled;
-            if (follow && partitions.isEmpty()) {
-                source = new GrowingSource(source, consumer, client.admin(), List.of(topic), group, terminal);
-            }
+            consumer.replay(replay);
+            RecordSource polled = new ReplaySource(
+                    consumer,
+                    new ReplaySource.Options(limit, follow, skipsLost, group != null, file),
+                    progress,
+                    terminal);
+            RecordSource source = follow ? WatchedSource.of(polled, consumer, terminal) : polled;
             ConsumeRun run = new ConsumeRun(
                     terminal,
                     decodes
@@ -198,90 +247,56 @@ public final class ConsumeCommand extends ClientCommand {
                                     source, new Decoding(client, terminal, Decoding.Mode.FOR_SCRIPTS), any -> true)
                             : source,
                     terminal.outIsTerminal() ? RecordFormat.legible(recordFormat()) : recordFormat(),
-                    new ConsumeRun.Limits(max == null ? Long.MAX_VALUE : max, follow, ends),
-                    positions);
+                    limit);
             var unused = Interruption.during(() -> quiet ? run.run() : run.runAndTell(topic, group), () -> {
                 run.stop();
                 consumer.wakeup();
             });
             return ExitCode.OK;
+        } finally {
+            progress.clear();
         }
     }
 
-    /**
-     * Refuses an offset beyond the end, as the broker does for --follow. Without that option no record would be read,
-     * and no error reported.
-     */
-    private void refuseOffsetBeyond(Map<TopicPartition, Long> ends) {
-        if (group == null && start instanceof StartAt.Offset place) {
-            ends.forEach((partition, end) -> {
-                if (place.offset() > end) {
-                    throw new CliException(
-                            ExitCode.REFUSED,
-                            "OFFSET_OUT_OF_RANGE topic/" + partition + ": offset " + place.offset()
-                                    + " is beyond the end offset " + end);
-                }
-            });
+    private Replay replay(MillraceClient client, Optional<Bookmark> saved) throws IOException {
+        Replay replay = Replay.of(topic);
+        if (!partitions.isEmpty()) {
+            checkPartitions(client);
+            replay = replay.partitions(partitions);
         }
+        if (saved.isEmpty() && group == null && !follow) {
+            start.offset().ifPresent(offset -> checkOffset(client, offset));
+        }
+        replay = saved.isPresent() ? replay.from(saved.get()) : start.asStartOf(replay);
+        replay = end == null ? replay : end.asEndOf(replay);
+        replay = group == null ? replay : replay.group(group);
+        return follow ? replay.follow() : replay;
     }
 
-    private Map<TopicPartition, Long> ends(MillraceClient client, List<TopicPartition> chosen) {
-        Map<TopicPartition, Long> ends = new TreeMap<>();
-        client.admin()
-                .offsets(chosen, StartAt.end())
-                .forEach((partition, end) -> ends.put(partition, uncommitted ? end.logEnd() : end.offset()));
-        return ends;
-    }
-
-    private List<TopicPartition> chosen(MillraceClient client) {
-        List<TopicPartition> all = List.copyOf(GrowingSource.partitionsOf(client.admin(), List.of(topic)));
-        if (partitions.isEmpty()) {
-            return all;
-        }
-        List<TopicPartition> chosen = new ArrayList<>();
+    private void checkPartitions(MillraceClient client) {
+        int count = client.admin().describeTopic(topic).partitions().size();
         for (int partition : partitions) {
-            TopicPartition wanted = new TopicPartition(topic, partition);
-            if (!all.contains(wanted)) {
+            if (partition >= count) {
                 throw new CliException(
                         ExitCode.NOT_FOUND,
                         "topic " + topic + " has no partition " + partition + "; its partitions are 0 to "
-                                + (all.size() - 1));
-            }
-            if (!chosen.contains(wanted)) {
-                chosen.add(wanted);
+                                + (count - 1));
             }
         }
-        return chosen;
     }
 
-    /** Assigns the partitions and seeks to the start position. Returns the first offset to read of each partition. */
-    private Map<TopicPartition, Long> begin(MillraceClient client, Consumer consumer, List<TopicPartition> chosen) {
-        Map<TopicPartition, Long> positions = new TreeMap<>();
-        if (group != null) {
-            consumer.claim(group, chosen, start).forEach((partition, claimed) -> {
-                warnOfLoss(partition, claimed);
-                positions.put(partition, claimed.position());
-            });
-            return positions;
-        }
-        consumer.assign(chosen);
-        if (start instanceof StartAt.Offset place) {
-            consumer.seek(chosen.get(0), place.offset());
-            positions.put(chosen.get(0), place.offset());
-            return positions;
-        }
-        Map<TopicPartition, FoundOffset> found = client.admin().offsets(chosen, start);
-        found.forEach((partition, place) -> {
-            consumer.seek(partition, place.offset());
-            positions.put(partition, place.offset());
-        });
-        return positions;
-    }
-
-    private void warnOfLoss(TopicPartition partition, ClaimedPosition claimed) {
-        if (claimed.lostRecords() > 0) {
-            printError("millrace: retention deleted offsets " + claimed.lostFrom() + " to " + (claimed.lostTo() - 1)
-                    + " of " + partition + " before group " + group + " read them");
-        }
+    /** Also refuses an offset behind an open transaction, from which no record would be read, and no error reported. */
+    private void checkOffset(MillraceClient client, long offset) {
+        client.admin()
+                .offsets(List.of(new TopicPartition(topic, partitions.get(0))), StartAt.end())
+                .forEach((partition, found) -> {
+                    long last = uncommitted ? found.logEnd() : found.offset();
+                    if (offset > last) {
+                        throw new CliException(
+                                ExitCode.REFUSED,
+                                "OFFSET_OUT_OF_RANGE topic/" + partition + ": offset " + offset
+                                        + " is beyond the end offset " + last);
+                    }
+                });
     }
 }

@@ -6,7 +6,6 @@ import io.millrace.cli.command.Interruption;
 import io.millrace.cli.command.ZoneOption;
 import io.millrace.cli.output.Figures;
 import io.millrace.cli.output.Legible;
-import io.millrace.cli.source.ConsumerSource;
 import io.millrace.cli.source.DecodedSource;
 import io.millrace.cli.source.GrowingSource;
 import io.millrace.cli.source.WatchedSource;
@@ -18,7 +17,6 @@ import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
@@ -109,17 +107,15 @@ public final class TailCommand extends ClientCommand {
                     terminal,
                     new DecodedSource(
                             new GrowingSource(
-                                    WatchedSource.of(new ConsumerSource(consumer, false), terminal),
+                                    WatchedSource.of(consumer::poll, consumer, terminal),
                                     consumer,
                                     client.admin(),
                                     topics,
-                                    null,
                                     terminal),
                             display.decoding(client, terminal),
                             this::isWanted),
                     display.format(terminal, pattern),
-                    new ConsumeRun.Limits(max == null ? Long.MAX_VALUE : max, true, Map.of()),
-                    Map.of());
+                    max == null ? Long.MAX_VALUE : max);
             if (terminal.errIsTerminal()) {
                 printError(terminal.errStyle()
                         .faint("following " + Figures.count(partitions.size(), "partition")

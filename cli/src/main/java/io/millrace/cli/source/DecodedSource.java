@@ -1,11 +1,9 @@
 package io.millrace.cli.source;
 
 import io.millrace.client.ConsumerRecord;
-import io.millrace.client.TopicPartition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -36,12 +34,17 @@ public record DecodedSource(RecordSource source, Decoding decoding, Predicate<Co
     }
 
     @Override
-    public long position(TopicPartition partition) {
-        return decoding.nextOffset(partition).orElseGet(() -> source.position(partition));
+    public boolean isAtEnd() {
+        return !hasPending() && source.isAtEnd();
     }
 
     @Override
-    public void commit(Map<TopicPartition, Long> positions) {
-        source.commit(positions);
+    public boolean hasPending() {
+        return decoding.hasNext();
+    }
+
+    @Override
+    public void finish() {
+        source.finish();
     }
 }

@@ -10,7 +10,6 @@ import io.millrace.client.ConsumerRecord;
 import io.millrace.client.DecodedRecord;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
-import io.millrace.client.TopicPartition;
 import io.millrace.error.ErrorCode;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -18,7 +17,6 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -59,14 +57,6 @@ public final class Decoding {
 
     public boolean hasNext() {
         return !pending.isEmpty();
-    }
-
-    /** Returns the offset of the first record of a partition that was added and not yet returned. */
-    OptionalLong nextOffset(TopicPartition partition) {
-        return pending.stream()
-                .filter(one -> one.topicPartition().equals(partition))
-                .mapToLong(ConsumerRecord::offset)
-                .findFirst();
     }
 
     /** Returns the oldest record that was added. */

@@ -5,17 +5,13 @@ import io.millrace.client.Admin;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.MillraceException;
-import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Follows whole topics: it also reads the partitions that are added, from their start. For one thread. */
 public final class GrowingSource implements RecordSource {
@@ -25,26 +21,17 @@ public final class GrowingSource implements RecordSource {
     private final Consumer consumer;
     private final Admin admin;
     private final List<String> topics;
-    private final @Nullable String group;
     private final Terminal terminal;
     private long checkedNanos;
 
     /** The lookup runs in the background, so that an unreachable broker does not delay the records of the others. */
     private CompletableFuture<Set<TopicPartition>> found = CompletableFuture.completedFuture(Set.of());
 
-    /** @param group null unless the consumer has claimed its partitions */
-    public GrowingSource(
-            RecordSource source,
-            Consumer consumer,
-            Admin admin,
-            List<String> topics,
-            @Nullable String group,
-            Terminal terminal) {
+    public GrowingSource(RecordSource source, Consumer consumer, Admin admin, List<String> topics, Terminal terminal) {
         this.source = source;
         this.consumer = consumer;
         this.admin = admin;
         this.topics = topics;
-        this.group = group;
         this.terminal = terminal;
         this.checkedNanos = terminal.nanos().getAsLong();
     }
@@ -67,14 +54,12 @@ public final class GrowingSource implements RecordSource {
             if (!all.isEmpty() && !consumer.assignment().containsAll(all)) {
                 all.addAll(consumer.assignment());
                 try {
-                    extendTo(all);
+                    consumer.assign(all);
                 } catch (MillraceException e) {
                     if (!e.code().isRetryable()) {
                         throw e;
                     }
-                    // A claim that has partly succeeded fences the earlier one, so nothing is read until it is
-                    // repeated.
-                    return List.of();
+                    // The next lookup finds these partitions again.
                 }
             }
             found = lookIfDue();
@@ -90,26 +75,5 @@ public final class GrowingSource implements RecordSource {
         checkedNanos = now;
         // The reads report why a topic is unavailable.
         return CompletableFuture.supplyAsync(() -> partitionsOf(admin, topics)).exceptionally(failure -> Set.of());
-    }
-
-    private void extendTo(Set<TopicPartition> all) {
-        if (group == null) {
-            consumer.assign(all);
-            return;
-        }
-        Map<TopicPartition, Long> positions = new HashMap<>();
-        consumer.assignment().forEach(each -> positions.put(each, consumer.position(each)));
-        consumer.claim(group, all, StartAt.start());
-        positions.forEach(consumer::seek);
-    }
-
-    @Override
-    public long position(TopicPartition partition) {
-        return source.position(partition);
-    }
-
-    @Override
-    public void commit(Map<TopicPartition, Long> positions) {
-        source.commit(positions);
     }
 }

@@ -1,19 +1,24 @@
 package io.millrace.cli.source;
 
 import io.millrace.client.ConsumerRecord;
-import io.millrace.client.TopicPartition;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
-/** A source of records: a consumer, or a list in tests. For one thread. */
+/** Supplies the records that a command prints. For one thread. */
 public interface RecordSource {
-    /** Returns the next records; empty after the timeout. */
+    /** Returns the next records. The caller has written and flushed all earlier ones. */
     List<ConsumerRecord> poll(Duration timeout);
 
-    /** Returns the next offset that {@link #poll} reads. It also advances over offsets without a record. */
-    long position(TopicPartition partition);
+    /** Returns whether all records were returned. */
+    default boolean isAtEnd() {
+        return false;
+    }
 
-    /** Commits the next offset to read of each partition; does nothing without a group. */
-    void commit(Map<TopicPartition, Long> positions);
+    /** Returns whether records were read that further polls must return before {@link #finish}. */
+    default boolean hasPending() {
+        return false;
+    }
+
+    /** Stores the position after the last poll, whose records the caller has written and flushed. */
+    default void finish() {}
 }

@@ -4,10 +4,8 @@ import io.millrace.cli.command.Terminal;
 import io.millrace.cli.output.Legible;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
-import io.millrace.client.TopicPartition;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -35,8 +33,7 @@ public final class WatchedSource implements RecordSource {
         this.checkedNanos = terminal.nanos().getAsLong();
     }
 
-    public static WatchedSource of(ConsumerSource source, Terminal terminal) {
-        Consumer consumer = source.consumer();
+    public static WatchedSource of(RecordSource source, Consumer consumer, Terminal terminal) {
         return new WatchedSource(
                 source,
                 () -> consumer.assignment().stream()
@@ -73,12 +70,12 @@ public final class WatchedSource implements RecordSource {
     }
 
     @Override
-    public long position(TopicPartition partition) {
-        return source.position(partition);
+    public boolean isAtEnd() {
+        return source.isAtEnd();
     }
 
     @Override
-    public void commit(Map<TopicPartition, Long> positions) {
-        source.commit(positions);
+    public void finish() {
+        source.finish();
     }
 }

@@ -181,7 +181,8 @@ class OutputTest {
         assertThat(out.size()).as("too early").isZero();
         nanos.set(2_000_000_000);
         progress.update(50_000, 0.25);
-        assertThat(out.toString(StandardCharsets.UTF_8)).isEqualTo("\r 25 %  50,000 records  25,000/s  6.0 s left");
+        assertThat(out.toString(StandardCharsets.UTF_8))
+                .isEqualTo("\r[#####...............]  25 %  50,000 records  25,000/s  6.0 s left");
         progress.clear();
         assertThat(out.toString(StandardCharsets.UTF_8)).endsWith(" \r");
 

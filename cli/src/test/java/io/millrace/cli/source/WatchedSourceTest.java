@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.cli.FakeTerminal;
 import io.millrace.client.ConsumerRecord;
-import io.millrace.client.TopicPartition;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
@@ -22,20 +20,9 @@ class WatchedSourceTest {
     private Optional<String> trouble = Optional.empty();
 
     private final WatchedSource source = new WatchedSource(
-            new RecordSource() {
-                @Override
-                public List<ConsumerRecord> poll(Duration timeout) {
-                    nanos.addAndGet(timeout.toNanos());
-                    return records;
-                }
-
-                @Override
-                public long position(TopicPartition partition) {
-                    return 0;
-                }
-
-                @Override
-                public void commit(Map<TopicPartition, Long> positions) {}
+            timeout -> {
+                nanos.addAndGet(timeout.toNanos());
+                return records;
             },
             () -> trouble,
             fake.at(nanos::get));
