@@ -47,8 +47,8 @@ CYCLONEDX=2.9.3
 # link works.
 documents() { # DIR
     mkdir -p "$1"
-    tar -C "$home" --exclude=docs/site --exclude=node_modules -cf - README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE NOTICE docs \
-        deploy/chart deploy/demo deploy/docker deploy/monitoring integration-tests/clients proto/src/main/protobuf/millrace/{v1,backup} |
+    tar -C "$home" --dereference --exclude=docs/site --exclude=node_modules -cf - README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE NOTICE docs \
+        deploy/chart deploy/demo deploy/docker deploy/monitoring examples integration-tests/clients proto/src/main/protobuf/millrace/{v1,backup} |
         tar -C "$1" -xf -
 }
 
@@ -59,7 +59,7 @@ debian_documents() { # ROOT, which has all in usr/lib/millrace
     mv "$lib"/{README.md,CHANGELOG.md,CONTRIBUTING.md,SECURITY.md,NOTICE,docs} "$doc"
     mv "$lib/LICENSE" "$doc"
     cp "$deploy/debian/copyright" "$doc"
-    for folder in deploy integration-tests proto; do
+    for folder in deploy examples integration-tests proto; do
         ln -s "../../../lib/millrace/$folder" "$doc/$folder"
     done
 }

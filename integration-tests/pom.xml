@@ -78,6 +78,13 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- The database of examples/java/RebuildTable.java. -->
+      <groupId>org.xerial</groupId>
+      <artifactId>sqlite-jdbc</artifactId>
+      <version>3.54.1.0</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>com.rabbitmq</groupId>
       <artifactId>amqp-client</artifactId>
       <scope>test</scope>

@@ -35,10 +35,7 @@ final class ClientsIT {
     private static final Path PYTHON = Path.of("clients/python").toAbsolutePath();
     private static final Path PROTOS = Path.of("../proto/src/main/protobuf").toAbsolutePath();
 
-    /** The system's own, for which its packages are installed; another one may come first on the path. */
-    private static final String INTERPRETER = "/usr/bin/python3";
-
-    private static final String PLUGIN = "/usr/bin/grpc_python_plugin";
+    private static final String INTERPRETER = Examples.PYTHON;
     private static final String DONE = "1,000 records published";
     private static final int MESSAGES = 100;
 
@@ -135,13 +132,7 @@ final class ClientsIT {
     }
 
     private static Map<String, String> pythonPath() throws Exception {
-        Prerequisites.require(Files.isExecutable(Path.of(PLUGIN)), "Debian's gRPC for Python is not installed");
-        Path stubs = Files.createTempDirectory(directory, "stubs");
-        String files = "millrace/v1/*.proto";
-        String plugin = "--plugin=protoc-gen-grpc_python=" + PLUGIN;
-        String protoc = "protoc -I. --python_out=" + stubs + " --grpc_python_out=" + stubs + " " + plugin + " " + files;
-        run(PROTOS, Map.of(), "sh", "-c", protoc);
-        return Map.of("PYTHONPATH", stubs.toString(), "PYTHONDONTWRITEBYTECODE", "1");
+        return new Examples(directory, bootstrap).environment();
     }
 
     /** What the command printed; it must succeed. */

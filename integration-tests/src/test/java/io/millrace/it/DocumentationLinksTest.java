@@ -80,7 +80,8 @@ final class DocumentationLinksTest {
                 "docs/reference",
                 "docs/internals",
                 "docs/internals/decisions",
-                "deploy/demo")) {
+                "deploy/demo",
+                "examples")) {
             try (Stream<Path> files = Files.walk(root.resolve(folder), 1, FileVisitOption.FOLLOW_LINKS)) {
                 files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
             }

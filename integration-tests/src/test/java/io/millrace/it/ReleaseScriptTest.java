@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** {@code deploy/release.sh} in a small project, whose Maven prints the version that it sees and then fails. */
 class ReleaseScriptTest {
     private static final String PROJECT = """
-        mkdir -p docs deploy/{chart,conf,demo,docker,monitoring} integration-tests/clients proto/src/main/protobuf/millrace/{v1,backup}
+        mkdir -p docs examples deploy/{chart,conf,demo,docker,monitoring} integration-tests/clients proto/src/main/protobuf/millrace/{v1,backup}
         touch {README,CHANGELOG,CONTRIBUTING,SECURITY}.md LICENSE NOTICE deploy/chart/{Chart,values}.yaml deploy/conf/millrace.yaml
         cp "$0"/{release,maven}.sh deploy
         echo '<version>0.1.0-SNAPSHOT</version>' >pom.xml

@@ -64,7 +64,7 @@ final class TiersTest {
             """,
             "needs processes, to kill, freeze, trace or upgrade them",
             """
-            ClientsIT ConsoleIT ErasureIT ForceOrderIT ForkedSite FrozenBrokerIT KafkaFailoverIT LostCluster
+            ClientsIT ConsoleIT ErasureIT ExamplesIT ForceOrderIT ForkedSite FrozenBrokerIT KafkaFailoverIT LostCluster
             LostMajorityIT Migration OperatedCluster ReclaimIT Testbed ThrottledCluster UpgradedCluster
             """);
 

@@ -60,7 +60,7 @@ class JavaPageTest {
             Files.writeString(file, isWhole ? code : AROUND_A_PIECE.formatted(sources.size(), code));
             sources.add(file.toString());
         }
-        assertThat(sources).hasSizeGreaterThan(7);
+        assertThat(sources).hasSize(6);
 
         List<String> options = new ArrayList<>(
                 List.of("-proc:none", "-classpath", System.getProperty("java.class.path"), "-d", directory.toString()));

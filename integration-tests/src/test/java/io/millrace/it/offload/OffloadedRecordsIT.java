@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.ImmutableList;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
@@ -34,6 +35,8 @@ import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.FetchServiceGrpc;
+import io.millrace.v1.ReadRequest;
+import io.millrace.v1.SubscribeResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -155,6 +158,15 @@ final class OffloadedRecordsIT {
         topic.offload();
 
         assertThat(topic.read(0)).containsExactly("committed");
+        ReadRequest.Builder whole = ReadRequest.newBuilder();
+        whole.getBaseBuilder()
+                .setTopic("payments")
+                .setStopAtEnd(true)
+                .getFromBuilder()
+                .setStart(true);
+        assertThat(ImmutableList.copyOf(broker.fetch().read(whole.build())))
+                .flatExtracting(SubscribeResponse::getRecordsList)
+                .hasSize(1);
     }
 
     private static long offset(Admin admin, TopicPartition partition, OffsetSpec spec) throws Exception {

@@ -10,6 +10,8 @@ import io.millrace.client.MillraceClient;
 import io.millrace.client.PartitionDescription;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.Replay;
+import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,14 +86,12 @@ record OffloadedTopic(MillraceClient client, String name) {
 
     /** Returns the keys from an offset to the log end. */
     List<String> read(long offset) {
-        long end = describe().logEnd();
         List<String> keys = new ArrayList<>();
         try (Consumer consumer = client.newConsumer()) {
-            consumer.assign(List.of(partition()));
-            consumer.seek(partition(), offset);
+            consumer.replay(Replay.of(name).partitions(0).from(StartAt.offset(offset)));
             eventually("the end of " + name).until(() -> {
                 consumer.poll(Duration.ofMillis(200)).forEach(record -> keys.add(text(record.key())));
-                return consumer.position(partition()) >= end;
+                return consumer.progress().isCaughtUp();
             });
         }
         return keys;

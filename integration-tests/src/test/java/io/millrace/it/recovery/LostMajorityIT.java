@@ -21,6 +21,8 @@ import io.millrace.client.OffsetOutOfRangeException;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.TopicPartition;
+import io.millrace.error.ErrorCode;
+import io.millrace.it.StoredBookmarks;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.objects.format.Repository;
@@ -123,6 +125,7 @@ final class LostMajorityIT {
                     var unused = kafkaAhead.poll(Duration.ofMillis(100));
                     return kafkaAhead.position(KAFKA_ORDERS) == 25;
                 });
+                StoredBookmarks bookmarks = StoredBookmarks.atEndOf("orders", home, cluster.bootstrap());
                 cluster.kill(2);
                 cluster.kill(3);
                 isLoaded.set(false);
@@ -142,6 +145,8 @@ final class LostMajorityIT {
                         .doesNotHaveDuplicates();
                 write(client, "orders", "new", 10);
                 assertConsumersAreTold(ahead, kafkaAhead);
+                bookmarks.assertReported(ErrorCode.OFFSET_OUT_OF_RANGE, 5, "truncated", "offsets 20 to 24");
+                assertThat(bookmarks.consume("--skip-lost").lines()).isEqualTo(numbered("new", 10));
                 assertTransactionsContinue(cluster, client, zombie);
                 assertQueueDelivers(client, jobs);
                 assertBackupsContinue(cluster, client.admin().backups());

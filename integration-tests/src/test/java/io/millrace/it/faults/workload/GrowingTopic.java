@@ -18,26 +18,28 @@ import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Waits;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 
 /**
  * Partitions are added to a topic under every kind of native reader: subscriptions with and without a group, a polling
- * group of two, and gRPC's Subscribe. Each receives every record, and the groups commit the end.
+ * group of two, gRPC's Subscribe, two shared streams beside a subscription, and replays from bookmarks. Each receives every
+ * record, the replays exactly once, and the groups commit the end.
  */
 public final class GrowingTopic extends Activity {
     private static final int MAX_PARTITIONS = 6;
     private static final long GROWTH_NANOS = Duration.ofSeconds(15).toNanos();
-    private static final List<String> GROUPS = List.of("handling", "polling", "plain");
+    private static final List<String> GROUPS = List.of("handling", "polling", "plain", "shared");
     private static final Flight LAST = new Flight(1_000_000);
 
     private final FlightTopic topic;
     private final MillraceClient writer;
-    private final Map<String, Set<Flight>> received = new TreeMap<>();
+    private final Map<String, Collection<Flight>> received = new TreeMap<>();
 
     public GrowingTopic(Round round, long seed) {
         super("growing-topic", round, seed);
@@ -53,27 +55,38 @@ public final class GrowingTopic extends Activity {
         MillraceClient client = connect();
         handle(client.subscribe(topic.name()), reader("alone"));
         handle(client.subscribe(topic.name()).group(round.name("handling")), reader("handling"));
-        Set<Flight> polled = reader("polling");
+        Collection<Flight> polled = reader("polling");
         for (int member = 0; member < 2; member++) {
             startReader(running -> poll(client, polled, running));
         }
-        Set<Flight> streamed = reader("plain");
-        startReader(new PlainSubscriber(
-                topic.name(),
-                round.name("plain"),
-                own(new PlainBrokers(testbed, random.nextLong())),
-                record -> streamed.add(Flight.parse(record.getValue().toByteArray())))::run);
+        PlainBrokers brokers = own(new PlainBrokers(testbed, random.nextLong()));
+        stream("plain", false, brokers);
+        stream("shared", true, brokers);
+        stream("shared", true, brokers);
+        handle(client.subscribe(topic.name()).group(round.name("shared")), reader("shared"));
+        received.put("replays", new ConcurrentLinkedQueue<>());
+        startReader(new BookmarkReader(topic.name(), client, brokers, reader("replays"))::run);
     }
 
-    private Set<Flight> reader(String name) {
+    private void stream(String group, boolean isShared, PlainBrokers brokers) {
+        Collection<Flight> flights = reader(group);
+        startReader(new PlainSubscriber(
+                topic.name(),
+                round.name(group),
+                isShared,
+                brokers,
+                record -> flights.add(Flight.parse(record.getValue().toByteArray())))::run);
+    }
+
+    private Collection<Flight> reader(String name) {
         return received.computeIfAbsent(name, any -> ConcurrentHashMap.newKeySet());
     }
 
-    private void handle(SubscriptionBuilder builder, Set<Flight> flights) {
+    private void handle(SubscriptionBuilder builder, Collection<Flight> flights) {
         watch(builder.handle(record -> flights.add(Flight.parse(record.value()))));
     }
 
-    private void poll(MillraceClient client, Set<Flight> flights, BooleanSupplier running) {
+    private void poll(MillraceClient client, Collection<Flight> flights, BooleanSupplier running) {
         try (Consumer consumer = client.newConsumer()) {
             consumer.join(round.name("polling"), StartAt.start(), topic.name());
             while (running.getAsBoolean()) {
@@ -114,7 +127,7 @@ public final class GrowingTopic extends Activity {
 
     @Override
     public long progress() {
-        return received.values().stream().mapToInt(Set::size).min().orElse(0);
+        return received.values().stream().mapToInt(Collection::size).min().orElse(0);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.millrace.v1.CommitRequest;
 import io.millrace.v1.CommitResult;
 import io.millrace.v1.FetchServiceGrpc;
 import io.millrace.v1.PositionServiceGrpc;
+import io.millrace.v1.ReadRequest;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
 import io.millrace.v1.SubscribedRecord;
@@ -20,17 +21,24 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Reads a topic for a group with generated stubs. After an error or a long silence, it subscribes again at any broker. */
-record PlainSubscriber(String topic, String group, Supplier<Channel> brokers, Consumer<SubscribedRecord> handler) {
+record PlainSubscriber(
+        String topic, String group, boolean isShared, Supplier<Channel> brokers, Consumer<SubscribedRecord> handler) {
     private static final int SILENT_SECONDS = 10;
 
     void run(BooleanSupplier running) throws InterruptedException {
         while (running.getAsBoolean()) {
             Channel broker = brokers.get();
-            BlockingClientCall<?, SubscribeResponse> stream = FetchServiceGrpc.newBlockingV2Stub(broker)
-                    .subscribe(SubscribeRequest.newBuilder()
-                            .setTopic(topic)
-                            .setGroup(group)
-                            .build());
+            SubscribeRequest request = SubscribeRequest.newBuilder()
+                    .setTopic(topic)
+                    .setGroup(group)
+                    .build();
+            var stub = FetchServiceGrpc.newBlockingV2Stub(broker);
+            BlockingClientCall<?, SubscribeResponse> stream = isShared
+                    ? stub.read(ReadRequest.newBuilder()
+                            .setBase(request)
+                            .setShared(true)
+                            .build())
+                    : stub.subscribe(request);
             try {
                 read(broker, stream, running);
             } catch (StatusException e) {
@@ -51,7 +59,7 @@ record PlainSubscriber(String topic, String group, Supplier<Channel> brokers, Co
                         .as("the next response of an endless stream")
                         .isNotNull();
                 response.getRecordsList().forEach(handler);
-                silentSeconds = commit(broker, response) ? 0 : SILENT_SECONDS;
+                silentSeconds = response.getPositionsCount() == 0 || commit(broker, response) ? 0 : SILENT_SECONDS;
             } catch (TimeoutException e) {
                 silentSeconds++;
             }

@@ -1,0 +1,76 @@
+// Prints the partition, offset and value of its share of a group's records. Start it several times.
+//
+//   node shared-group.js TOPIC GROUP
+
+const { setTimeout: pause } = require('node:timers/promises');
+const { promisify } = require('node:util');
+const grpc = require('@grpc/grpc-js');
+const protoLoader = require('@grpc/proto-loader');
+
+/** @type {any} The services are loaded at run time, and have no static types. */
+const { millrace } = grpc.loadPackageDefinition(
+  protoLoader.loadSync('millrace/v1/group.proto', { includeDirs: [__dirname], longs: Number, arrays: true }),
+);
+const { UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNKNOWN } = grpc.status;
+// Records can exceed gRPC's default of 4 MiB, and pings detect a broker that has vanished.
+const OPTIONS = { 'grpc.max_receive_message_length': -1, 'grpc.keepalive_time_ms': 20_000 };
+const forward = new grpc.Metadata();
+forward.set('millrace-forward', 'true');
+
+// The program stops after the next response, so that no processed record stays uncommitted.
+let isStopping = false;
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => (isStopping = true));
+
+/**
+ * Is a member until the program stops or a commit fails.
+ * @param {string} broker
+ * @param {string} topic
+ * @param {string} group
+ * @returns {Promise<void>}
+ */
+async function consume(broker, topic, group) {
+  const reading = new millrace.v1.FetchService(broker, grpc.credentials.createInsecure(), OPTIONS);
+  const positions = new millrace.v1.PositionService(broker, grpc.credentials.createInsecure(), OPTIONS);
+  const commit = promisify(positions.commit).bind(positions);
+  const stream = reading.read({ base: { topic, group }, shared: true });
+  stream.on('error', () => {}); // The loop throws the first error, and the cancellation causes another one.
+  try {
+    for await (const response of stream) {
+      for (const warning of response.warnings) console.error(warning);
+      for (const { partition = 0, offset = 0, value = '' } of response.records) {
+        console.log(`${partition} ${offset} ${value}`);
+      }
+      if (response.positions.length > 0) {
+        const { results } = await commit({ group, parts: response.positions }, forward, { deadline: Date.now() + 30_000 });
+        for (const { error } of results) {
+          if (error) return console.error(`rejoining after a failed commit: ${error.message}`);
+        }
+      }
+      if (isStopping) return;
+    }
+  } finally {
+    stream.cancel(); // This leaves the group.
+    reading.close();
+    positions.close();
+  }
+}
+
+/** @returns {Promise<void>} */
+async function main() {
+  const [topic, group] = process.argv.slice(2);
+  if (!group) throw new Error('Usage: node shared-group.js TOPIC GROUP');
+  const brokers = (process.env.MILLRACE_BOOTSTRAP ?? 'localhost:7070').split(',');
+  for (let attempt = 0; !isStopping; attempt++) {
+    const broker = brokers[attempt % brokers.length];
+    await consume(broker, topic, group).catch((/** @type {grpc.ServiceError} */ error) => {
+      if (![UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNKNOWN].includes(error.code)) throw error;
+      console.error(`retrying after an error of ${broker}: ${error.details}`);
+    });
+    if (!isStopping) await pause(1000);
+  }
+}
+
+main().catch((/** @type {Error} */ error) => {
+  console.error(error.message);
+  process.exitCode = 1;
+});

@@ -1,0 +1,1 @@
+../../integration-tests/clients/python/orders.py

@@ -1,0 +1,61 @@
+"""Prints the partition, offset and value of its share of a group's records. Start it several times."""
+
+import argparse
+import itertools
+import os
+import signal
+import sys
+import threading
+
+import grpc
+from millrace.v1 import fetch_pb2, fetch_pb2_grpc, group_pb2, group_pb2_grpc
+
+RETRIABLE = ("UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED", "UNKNOWN")
+# Records can exceed gRPC's default of 4 MiB, and pings detect a broker that has vanished.
+OPTIONS = [("grpc.max_receive_message_length", -1), ("grpc.keepalive_time_ms", 20_000)]
+FORWARD = [("millrace-forward", "true")]
+
+
+def consume(channel: grpc.Channel, topic: str, group: str, stopping: threading.Event) -> None:
+    """Is a member until the program stops or a commit fails. Closing the channel leaves the group."""
+    positions = group_pb2_grpc.PositionServiceStub(channel)
+    request = fetch_pb2.ReadRequest(base={"topic": topic, "group": group}, shared=True)
+    for response in fetch_pb2_grpc.FetchServiceStub(channel).Read(request):
+        for warning in response.warnings:
+            print(warning, file=sys.stderr)
+        for record in response.records:
+            print(record.partition, record.offset, record.value.decode(errors="replace"), flush=True)
+        if response.positions:
+            commit = group_pb2.CommitRequest(group=group, parts=response.positions)
+            for result in positions.Commit(commit, timeout=30, metadata=FORWARD).results:
+                if result.HasField("error"):
+                    print(f"rejoining after a failed commit: {result.error.message}", file=sys.stderr)
+                    return
+        if stopping.is_set():
+            return
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("topic")
+    parser.add_argument("group")
+    arguments = parser.parse_args()
+
+    # The program stops after the next response, so that no processed record stays uncommitted.
+    stopping = threading.Event()
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, lambda *_: stopping.set())
+    for broker in itertools.cycle(os.environ.get("MILLRACE_BOOTSTRAP", "localhost:7070").split(",")):
+        try:
+            with grpc.insecure_channel(broker, OPTIONS) as channel:
+                consume(channel, arguments.topic, arguments.group, stopping)
+        except grpc.RpcError as error:
+            if error.code().name not in RETRIABLE:
+                sys.exit(f"{error.code().name}: {error.details()}")
+            print(f"retrying after an error of {broker}: {error.details()}", file=sys.stderr)
+        if stopping.wait(1):
+            return
+
+
+if __name__ == "__main__":
+    main()

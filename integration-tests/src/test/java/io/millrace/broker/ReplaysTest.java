@@ -1,0 +1,326 @@
+package io.millrace.broker;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.google.common.collect.ImmutableList;
+import io.grpc.Context;
+import io.grpc.StatusRuntimeException;
+import io.millrace.broker.fixture.Shared;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.TestCluster;
+import io.millrace.broker.fixture.UniqueName;
+import io.millrace.client.Bookmark;
+import io.millrace.client.Consumer;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
+import io.millrace.client.NewTopic;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
+import io.millrace.client.Replay;
+import io.millrace.client.StartAt;
+import io.millrace.client.Transactions;
+import io.millrace.it.cluster.CliTool;
+import io.millrace.replay.Bookmarks;
+import io.millrace.testing.FullStage;
+import io.millrace.v1.ErrorCode;
+import io.millrace.v1.ReadRequest;
+import io.millrace.v1.StartPoint;
+import io.millrace.v1.SubscribeResponse;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Java, the CLI and Read return the same ranges of a cluster's topic, and report the same errors. */
+@FullStage
+@Timeout(120)
+final class ReplaysTest {
+    @TempDir
+    Path directory;
+
+    private TestCluster cluster;
+    private MillraceClient client;
+    private Producer producer;
+    private CliTool cli;
+    private String topic;
+
+    @BeforeEach
+    void connect(@Shared TestCluster shared, @UniqueName String name) {
+        cluster = shared;
+        topic = name;
+        String bootstrap = "127.0.0.1:" + cluster.broker(1).port("grpc");
+        client = Millrace.connect(bootstrap);
+        producer = client.newProducer();
+        cli = CliTool.in(directory, bootstrap);
+        client.admin().createTopic(NewTopic.of(topic, 4));
+    }
+
+    @AfterEach
+    void close() {
+        client.admin().deleteTopic(topic);
+        client.close();
+    }
+
+    private ProducerRecord record(int partition, String value) {
+        return ProducerRecord.of(topic, value.getBytes(UTF_8), value.getBytes(UTF_8))
+                .toPartition(partition);
+    }
+
+    /** Writes these numbers to the first two partitions in turn. Each is also its record's time in seconds. */
+    private void write(int from, int to) {
+        for (int i = from; i < to; i++) {
+            var unused = producer.send(record(i % 2, String.valueOf(i)).atTime(i * 1_000L));
+        }
+        producer.flush();
+    }
+
+    private ReadRequest.Builder fromStart() {
+        ReadRequest.Builder request = ReadRequest.newBuilder();
+        request.getBaseBuilder().setTopic(topic).getFromBuilder().setStart(true);
+        return request;
+    }
+
+    private ReadRequest.Builder whole() {
+        return fromStart().setTo(StartPoint.newBuilder().setEnd(true));
+    }
+
+    private List<SubscribeResponse> read(ReadRequest.Builder request) {
+        return ImmutableList.copyOf(cluster.broker(2).fetch().read(request.build()));
+    }
+
+    private static List<String> values(List<SubscribeResponse> responses) {
+        return responses.stream()
+                .flatMap(each -> each.getRecordsList().stream())
+                .map(each -> each.getValue().toStringUtf8())
+                .toList();
+    }
+
+    private static io.millrace.v1.Bookmark merged(List<SubscribeResponse> responses) {
+        var bookmark = io.millrace.v1.Bookmark.newBuilder();
+        responses.forEach(each -> bookmark.mergeFrom(each.getBookmark()));
+        return bookmark.build();
+    }
+
+    /** The polls would wait for longer than the test lasts, if the end did not wake them. */
+    private List<String> replay(Replay replay) {
+        List<String> values = new ArrayList<>();
+        try (Consumer consumer = client.newConsumer()) {
+            consumer.replay(replay);
+            do {
+                consumer.poll(Duration.ofHours(1)).forEach(each -> values.add(new String(each.value(), UTF_8)));
+            } while (!consumer.progress().isCaughtUp());
+        }
+        return values;
+    }
+
+    private CliTool.Run consume(String options) {
+        return cli.run(("consume " + topic + " " + options).split(" "));
+    }
+
+    private void assertRange(Replay replay, ReadRequest.Builder request, String options, String... expected) {
+        assertThat(replay(replay)).containsExactlyInAnyOrder(expected);
+        List<SubscribeResponse> responses = read(request);
+        assertThat(values(responses)).containsExactlyInAnyOrder(expected);
+        SubscribeResponse last = responses.get(responses.size() - 1);
+        assertThat(responses).filteredOn(SubscribeResponse::getCaughtUp).containsExactly(last);
+        assertThat(last.getRemaining()).isZero();
+        CliTool.Run run = consume(options);
+        assertThat(run.lines()).containsExactlyInAnyOrder(expected);
+        assertThat(run.exitCode()).as(run.err()).isZero();
+    }
+
+    private void assertRefused(ReadRequest.Builder request, ErrorCode code) {
+        assertThatThrownBy(() -> read(request))
+                .isInstanceOfSatisfying(
+                        StatusRuntimeException.class,
+                        e -> assertThat(TestBroker.detail(e).getCode()).isEqualTo(code));
+    }
+
+    private void assertRefused(Replay replay, ReadRequest.Builder request, String options, ErrorCode code) {
+        assertThatThrownBy(() -> replay(replay))
+                .isInstanceOfSatisfying(
+                        MillraceException.class,
+                        e -> assertThat(e.code().name()).isEqualTo(code.name()));
+        assertRefused(request, code);
+        CliTool.Run run = consume(options);
+        assertThat(run.err()).contains(code.name());
+        assertThat(run.exitCode()).isEqualTo(5);
+    }
+
+    private String stored(io.millrace.v1.Bookmark bookmark) throws IOException {
+        return Files.writeString(Files.createTempFile(directory, "bookmark", ""), Bookmarks.text(bookmark))
+                .toString();
+    }
+
+    private static Bookmark forJava(io.millrace.v1.Bookmark bookmark) {
+        return Bookmark.parse(Bookmarks.text(bookmark));
+    }
+
+    @Test
+    void endsOnAnEmptyPartitionAMarkerAnAbortedTransactionAndAnErasedRecord() {
+        assertRange(Replay.of(topic), whole(), "");
+        Transactions transactions = client.transactions(topic);
+        assertThatThrownBy(() -> transactions.run(transaction -> {
+                    transaction.send(record(1, "aborted"));
+                    transaction.flush();
+                    throw new IOException("on purpose");
+                }))
+                .hasMessage("on purpose");
+        transactions.run(transaction -> transaction.send(record(2, "committed")));
+        producer.send(record(3, "kept")).join();
+        producer.send(record(3, "erased")).join();
+        client.admin().eraseKey(topic, "erased".getBytes(UTF_8), progress -> {});
+        await("both markers").until(() -> read(whole()).get(0).getRemaining() == 6);
+        assertRange(Replay.of(topic), whole(), "", "committed", "kept");
+    }
+
+    @Test
+    void endsAmongCompactedRecords() throws IOException {
+        client.admin()
+                .alterTopicConfig(
+                        topic, Map.of("cleanup.policy", "compact", "max.compaction.lag.millis", "1000"), List.of());
+        Stream.of("a", "b").forEach(key -> producer.send(record(0, key)).join());
+        var end = merged(read(whole()));
+        Stream.of("b", "b").forEach(key -> producer.send(record(0, key)).join());
+        await().atMost(Duration.ofSeconds(90))
+                .pollInterval(Duration.ofMillis(500))
+                .until(() -> replay(Replay.of(topic)).size() == 2);
+        assertRange(
+                Replay.of(topic).to(forJava(end)), fromStart().setToMarks(end), "--to bookmark:" + stored(end), "a");
+    }
+
+    @Test
+    void readsBetweenTimesAndWarnsOfATrimmedStart() {
+        write(0, 10);
+        ReadRequest.Builder request = fromStart().setTo(StartPoint.newBuilder().setTimestampMillis(7_000));
+        request.getBaseBuilder().getFromBuilder().setTimestampMillis(3_000);
+        Replay replay = Replay.of(topic)
+                .from(StartAt.time(Instant.ofEpochSecond(3)))
+                .to(StartAt.time(Instant.ofEpochSecond(7)));
+        String options = "--from time:1970-01-01T00:00:03Z --to time:1970-01-01T00:00:07Z --progress";
+        assertRange(replay, request, options, "3", "4", "5", "6");
+        assertThat(consume(options).err()).contains("100 %", "caught up").doesNotContain("warning");
+
+        client.admin().trimTopic(topic, Map.of(1, 2L));
+        assertRange(replay, request, options, "4", "5", "6");
+        assertThat(consume(options).err()).contains("may be incomplete", "partition 1");
+        assertThat(read(request).get(0).getWarnings(0)).contains("may be incomplete");
+    }
+
+    @Test
+    void readsBetweenBookmarksAcrossAnElectionAndAddedPartitions() throws IOException {
+        write(0, 4);
+        var from = merged(read(whole()));
+        cluster.stop(3);
+        client.admin().addPartitions(topic, 5);
+        write(4, 6);
+        producer.send(record(4, "added")).join();
+        var to = read(whole()).get(0).getEnd();
+        client.admin().addPartitions(topic, 6);
+        producer.send(record(5, "late")).join();
+        write(6, 8);
+        assertRange(
+                Replay.of(topic).from(forJava(from)).to(forJava(to)),
+                fromStart().setResume(from).setToMarks(to),
+                "--from bookmark:" + stored(from) + " --to bookmark:" + stored(to),
+                "4",
+                "5",
+                "added");
+        assertRange(
+                Replay.of(topic).from(forJava(from)).to(forJava(from)),
+                fromStart().setResume(from).setToMarks(from),
+                "--from bookmark:" + stored(from) + " --to bookmark:" + stored(from));
+        assertRefused(
+                Replay.of(topic).from(forJava(to)).to(forJava(from)),
+                fromStart().setResume(to).setToMarks(from),
+                "--from bookmark:" + stored(to) + " --to bookmark:" + stored(from),
+                ErrorCode.INVALID_REQUEST);
+    }
+
+    @Test
+    void badInputGetsATypedError() throws IOException {
+        write(0, 4);
+        List<SubscribeResponse> responses = read(whole());
+        var beyond =
+                merged(responses).toBuilder().putMarks(0, Bookmarks.mark(3, -1)).build();
+        assertRefused(
+                Replay.of(topic).to(forJava(beyond)),
+                fromStart().setToMarks(beyond),
+                "--to bookmark:" + stored(beyond),
+                ErrorCode.OFFSET_OUT_OF_RANGE);
+        assertRefused(
+                Replay.of(topic).from(forJava(beyond)),
+                whole().setResume(beyond),
+                "--bookmark " + stored(beyond),
+                ErrorCode.OFFSET_OUT_OF_RANGE);
+
+        var unmerged = responses.get(1).getBookmark();
+        assertRefused(whole().setResume(unmerged), ErrorCode.INVALID_REQUEST);
+        assertThat(consume("--bookmark " + stored(unmerged)).exitCode()).isEqualTo(5);
+        assertRefused(
+                whole().setResume(beyond.toBuilder().clearTopicId().putMarks(4, Bookmarks.START)),
+                ErrorCode.UNKNOWN_PARTITION);
+        assertRefused(fromStart().setShared(true), ErrorCode.INVALID_REQUEST);
+        ReadRequest.Builder grouped = whole();
+        grouped.getBaseBuilder().setGroup(topic);
+        assertRefused(grouped.clone().setShared(true), ErrorCode.INVALID_REQUEST);
+        assertRefused(grouped.setResume(beyond), ErrorCode.INVALID_REQUEST);
+        assertThat(List.of("--to end --follow", "--group g --bookmark x", "--to offset:1"))
+                .allMatch(options -> consume(options).exitCode() == 2);
+        assertThat(consume("--bookmark " + directory.resolve("missing/file")))
+                .matches(run -> run.out().isEmpty() && run.exitCode() == 1);
+    }
+
+    @Test
+    void theCliStoresThePositionOfExactlyThePrintedRecords() {
+        write(0, 10);
+        for (String store : List.of("--bookmark " + directory.resolve("position"), "--group " + topic)) {
+            assertThat(consume(store + " --partition 1 --max 2").lines()).containsExactly("1", "3");
+            assertThat(consume(store + " --partition 0 --max 4 --decode").lines())
+                    .containsExactly("0", "2", "4", "6");
+            assertThat(consume(store).lines()).containsExactlyInAnyOrder("5", "7", "8", "9");
+            assertThat(consume(store).lines()).isEmpty();
+        }
+    }
+
+    @Test
+    void followsAfterCatchingUpWithHeartbeatsAndAddedPartitions() throws Exception {
+        try (Context.CancellableContext call = Context.current().withCancellation();
+                Consumer consumer = client.newConsumer()) {
+            consumer.replay(Replay.of(topic).follow());
+            Iterator<SubscribeResponse> stream =
+                    call.call(() -> cluster.broker(2).fetch().read(fromStart().build()));
+            assertThat(stream.next().getBookmark().getMarksMap()).hasSize(4);
+            assertThat(stream.next())
+                    .as("a heartbeat")
+                    .matches(each -> each.getCaughtUp() && each.getBookmark().getMarksCount() == 0);
+
+            client.admin().addPartitions(topic, 5);
+            producer.send(record(4, "added")).join();
+            SubscribeResponse added = Stream.generate(stream::next)
+                    .filter(each -> each.getRecordsCount() > 0)
+                    .findFirst()
+                    .orElseThrow();
+            assertThat(added.getBookmark().getMarksOrThrow(4).getNext()).isOne();
+            assertThat(added.getCaughtUp()).isTrue();
+            assertThat(consumer.poll(Duration.ofHours(1))).hasSize(1);
+            assertThat(consumer.progress().isCaughtUp()).isTrue();
+            assertThat(consumer.bookmark().offsets()).containsEntry(4, 1L);
+        }
+    }
+}
