@@ -175,7 +175,7 @@ final class LiveGroup {
         if (action instanceof GroupAction.Message message) {
             MemberListener line = lines.get(message.stream());
             if (line != null) {
-                line.tell(message);
+                line.deliver(message);
             }
         } else if (action instanceof GroupAction.End end) {
             MemberListener line = lines.remove(end.stream());

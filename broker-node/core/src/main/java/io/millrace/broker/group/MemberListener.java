@@ -4,7 +4,7 @@ import io.millrace.broker.group.state.GroupAction;
 
 /** Sends messages to a member; implemented by a front-end. Called on the coordinator's thread: must not block. */
 public interface MemberListener {
-    void tell(GroupAction.Message message);
+    void deliver(GroupAction.Message message);
 
     /** Whether the member's user may still read in the group. Asked once a second, and when the stream has broken. */
     default boolean isAllowed() {

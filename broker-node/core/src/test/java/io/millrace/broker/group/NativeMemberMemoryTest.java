@@ -26,7 +26,7 @@ final class NativeMemberMemoryTest {
 
     private static final class Silent implements MemberListener {
         @Override
-        public void tell(GroupAction.Message message) {}
+        public void deliver(GroupAction.Message message) {}
 
         @Override
         public void next() {}

@@ -113,7 +113,7 @@ record HostedLink(HostedMember.Host host, Context client) implements Coordinator
         }
 
         @Override
-        public void tell(GroupAction.Message message) {
+        public void deliver(GroupAction.Message message) {
             onMessage.accept(wire.message(message));
         }
 

@@ -165,7 +165,7 @@ final class JoinStream extends ClientStream<JoinRequest, JoinResponse>
     }
 
     @Override
-    public void tell(GroupAction.Message message) {
+    public void deliver(GroupAction.Message message) {
         JoinResponse response = wire.message(message);
         synchronized (lock) {
             if (isEnded) {
