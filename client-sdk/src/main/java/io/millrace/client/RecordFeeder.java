@@ -6,6 +6,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,8 +20,8 @@ final class RecordFeeder {
     /** A read returns after this time at the latest, so that parked keys are retried on time. */
     private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** A read returns after about this number of records, so that commits and handovers do not wait. */
-    private static final int ROUND_RECORDS = 1000;
+    /** A read returns after this time if records keep arriving, so that commits and handovers do not wait. */
+    private static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /** A seek discards the prefetched records, so fewer finished ones than this are read and ignored instead. */
     private static final long MIN_SKIPPED_OFFSETS = 10_000;
@@ -28,6 +29,7 @@ final class RecordFeeder {
     private final Consumer consumer;
     private final WorkQueue queue;
     private final int maxParked;
+    private final LongSupplier nanos = System::nanoTime;
 
     /** Partitions that are paused because they have too many records behind parked keys. */
     private final Set<TopicPartition> paused = new HashSet<>();
@@ -68,7 +70,8 @@ final class RecordFeeder {
         }
         queue.spillStuck();
         long waitNanos = Math.min(timeoutNanos, MAX_WAIT_NANOS);
-        for (int count = 0; count < ROUND_RECORDS; waitNanos = 0) {
+        long deadline = nanos.getAsLong() + Math.min(waitNanos, ROUND_NANOS);
+        do {
             List<ConsumerRecord> records = consumer.readPartition(waitNanos, queue::room);
             if (records.isEmpty()) {
                 return;
@@ -80,8 +83,8 @@ final class RecordFeeder {
                 consumer.seek(partition, wanted);
             }
             holdBack(partition);
-            count += records.size();
-        }
+            waitNanos = deadline - nanos.getAsLong();
+        } while (waitNanos > 0 && orders.isEmpty());
     }
 
     private void holdBack(TopicPartition partition) {

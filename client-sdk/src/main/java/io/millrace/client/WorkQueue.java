@@ -13,6 +13,7 @@ import io.millrace.member.Progress;
 import io.millrace.time.Time;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -40,7 +41,7 @@ final class WorkQueue implements Handling {
     private final Lanes<ConsumerRecord> lanes;
 
     @GuardedBy("lock")
-    private final Map<TopicPartition, Track<ConsumerRecord>> tracks = new TreeMap<>();
+    private final Map<TopicPartition, Track<ConsumerRecord>> tracks = new HashMap<>();
 
     /** Partitions that this client does not own any more, while some of their records are still being handled. */
     @GuardedBy("lock")
@@ -465,6 +466,7 @@ final class WorkQueue implements Handling {
         try {
             List<ParkedKey> all = new ArrayList<>();
             tracks.forEach((partition, track) -> lanes.parked(track).forEach(each -> all.add(parked(partition, each))));
+            all.sort(Comparator.comparing(ParkedKey::topicPartition));
             return all;
         } finally {
             lock.unlock();

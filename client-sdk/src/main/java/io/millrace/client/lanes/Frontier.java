@@ -8,7 +8,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +24,7 @@ final class Frontier {
      * Offsets that were read, or known from the committed progress, and are not finished. Each has its key, if that is
      * known and orders the record.
      */
-    private final TreeMap<Long, @Nullable ByteBuffer> unfinished = new TreeMap<>();
+    private final UnfinishedOffsets unfinished = new UnfinishedOffsets();
 
     /** Unfinished offsets whose records are not in memory; they arrive when they are read again. */
     private final TreeSet<Long> awaited = new TreeSet<>();
@@ -52,7 +52,7 @@ final class Frontier {
      */
     boolean admit(long offset, byte @Nullable [] key) {
         reached(offset);
-        boolean isWanted = awaited.remove(offset) || offset >= end || hasUnfinishedKey(offset, key);
+        boolean isWanted = offset >= end || awaited.remove(offset) || hasUnfinishedKey(offset, key);
         reached(offset + 1);
         return isWanted;
     }
@@ -74,7 +74,7 @@ final class Frontier {
      */
     void reached(long position) {
         while (!awaited.isEmpty() && awaited.first() < position) {
-            unfinished.remove(awaited.pollFirst());
+            unfinished.remove(Objects.requireNonNull(awaited.pollFirst()));
         }
         scanned = Math.max(scanned, position);
         if (position >= end) {
@@ -84,7 +84,7 @@ final class Frontier {
     }
 
     void finish(long offset) {
-        if (!unfinished.keySet().remove(offset)) {
+        if (!unfinished.remove(offset)) {
             throw new IllegalStateException("offset " + offset + " was already marked as processed");
         }
     }
@@ -108,7 +108,7 @@ final class Frontier {
     Progress progress() {
         Map<Integer, Long> open = new HashMap<>();
         keys.forEach((hash, from) -> open.put(hash, Math.max(from, scanned)));
-        Progress exact = Progress.of(end, unfinished.keySet(), open);
+        Progress exact = Progress.of(end, unfinished.toList(), open);
         long stored = exact.storedEnd();
         if (stored == end) {
             return exact;

@@ -12,7 +12,10 @@ final class Lane<R> {
     final @Nullable ByteBuffer key;
 
     /** The first record is running or next. Empty while the lane is parked. */
-    final ArrayDeque<Item<R>> items = new ArrayDeque<>();
+    final ArrayDeque<Item<R>> items = new ArrayDeque<>(1);
+
+    /** The number of the first record, while the lane is ready. */
+    long readyNumber;
 
     boolean running;
 

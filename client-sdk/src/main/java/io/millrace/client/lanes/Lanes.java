@@ -4,7 +4,6 @@ import io.millrace.member.Progress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
@@ -41,8 +40,7 @@ public final class Lanes<R> {
     private final Retries retries;
     private final boolean isByPartition;
     private final RandomGenerator random;
-    private final PriorityQueue<Lane<R>> ready =
-            new PriorityQueue<>(Comparator.comparingLong((Lane<R> each) -> each.head().number));
+    private final ReadyLanes<R> ready = new ReadyLanes<>();
     private final PriorityQueue<Lane<R>> pausing =
             new PriorityQueue<>((a, b) -> Long.signum(a.resumeNanos - b.resumeNanos));
     private long taken;
@@ -137,7 +135,7 @@ public final class Lanes<R> {
     /** Starts records of the partition only until this time. */
     public void ownedUntil(Track<R> track, long nanos) {
         track.ownedUntilNanos = nanos;
-        ready.addAll(track.suspended);
+        track.suspended.forEach(ready::add);
         track.suspended.clear();
     }
 
@@ -353,8 +351,8 @@ public final class Lanes<R> {
      */
     public void retire(Track<R> track) {
         track.retired = true;
-        dropWaiting(ready, track);
-        dropWaiting(pausing, track);
+        ready.removeIf(lane -> dropIfOf(track, lane));
+        pausing.removeIf(lane -> dropIfOf(track, lane));
         track.retried.forEach(this::takePoison);
         track.retried.clear();
         track.suspended.forEach(this::drop);
@@ -366,13 +364,11 @@ public final class Lanes<R> {
         }
     }
 
-    private void dropWaiting(PriorityQueue<Lane<R>> queue, Track<R> track) {
-        for (Lane<R> each : queue) {
-            if (each.track == track) {
-                drop(each);
-            }
+    private boolean dropIfOf(Track<R> track, Lane<R> lane) {
+        if (lane.track == track) {
+            drop(lane);
         }
-        queue.removeIf(each -> each.track == track);
+        return lane.track == track;
     }
 
     /** Returns whether no record of the partition is being handled. */
@@ -401,7 +397,7 @@ public final class Lanes<R> {
 
     /** Returns when the oldest of them was started; {@code nowNanos} if there is none. */
     public long oldestNanos(Track<R> track, long nowNanos) {
-        return track.running.isEmpty() ? nowNanos : track.running.iterator().next().beganNanos;
+        return track.running.isEmpty() ? nowNanos : track.running.getFirst().beganNanos;
     }
 
     public Progress progress(Track<R> track) {

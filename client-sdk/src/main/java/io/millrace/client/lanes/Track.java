@@ -5,10 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -22,8 +20,8 @@ public final class Track<R> {
     /** Parked lanes, by the offset of their poison record. */
     final TreeMap<Long, Lane<R>> parked = new TreeMap<>();
 
-    /** Records that are being handled, the oldest first. */
-    final Set<Item<R>> running = new LinkedHashSet<>();
+    /** Records that are being handled, the oldest first. Those that end are mostly near the front. */
+    final ArrayDeque<Item<R>> running = new ArrayDeque<>();
 
     /** Lanes whose failing record has succeeded, and whose other records must be read again. */
     final List<Lane<R>> recovered = new ArrayList<>();
