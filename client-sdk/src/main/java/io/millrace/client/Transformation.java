@@ -95,7 +95,15 @@ public final class Transformation {
             List<Result> results = new ArrayList<>();
             long bytes = 0;
             for (ConsumerRecord record : List.copyOf(records)) {
-                Result result = new Result(record, List.copyOf(change.apply(record)));
+                Result result;
+                try {
+                    result = new Result(record, List.copyOf(change.apply(record)));
+                } catch (RuntimeException e) {
+                    if (!results.isEmpty()) {
+                        write(results, records);
+                    }
+                    throw e;
+                }
                 long more = result.output().stream()
                         .mapToLong(each -> RecordSize.of(each.key(), each.value(), each.headers()))
                         .sum();
