@@ -31,7 +31,11 @@ def copy(channel: grpc.Channel, database: sqlite3.Connection, topic: str, follow
     base = {"topic": topic, "from": {"start": True}, "stop_at_end": not follow}
     was_caught_up = False
     for response in fetch_pb2_grpc.FetchServiceStub(channel).Read(fetch_pb2.ReadRequest(base=base, resume=bookmark)):
-        bookmark.MergeFrom(response.bookmark)
+        for warning in response.warnings:
+            print(warning, file=sys.stderr)
+        bookmark.topic_id, bookmark.mark_count = response.bookmark.topic_id, response.bookmark.mark_count
+        for partition, mark in response.bookmark.marks.items():
+            bookmark.marks[partition].CopyFrom(mark)
         moved = base64.b64encode(bookmark.SerializeToString(deterministic=True)).decode()
         with database:
             if database.execute("UPDATE bookmark SET text = ? WHERE text = ?", (moved, saved)).rowcount != 1:
@@ -60,6 +64,8 @@ def main() -> None:
             with grpc.insecure_channel(broker, OPTIONS) as channel:
                 return copy(channel, database, arguments.topic, arguments.follow)
         except grpc.RpcError as error:
+            if error.code().name == "UNIMPLEMENTED":
+                sys.exit(f"{broker} has no Read call. Upgrade it to Millrace 0.5 or later.")
             if error.code().name not in RETRIABLE:
                 sys.exit(f"{error.code().name}: {error.details()}")
             print(f"retrying after an error of {broker}: {error.details()}", file=sys.stderr)

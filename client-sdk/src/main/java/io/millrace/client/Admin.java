@@ -53,7 +53,6 @@ import io.millrace.v1.ReadHistoryResponse;
 import io.millrace.v1.RecordPlace;
 import io.millrace.v1.SetReplicationRequest;
 import io.millrace.v1.SetTopicReadOnlyRequest;
-import io.millrace.v1.StartPoint;
 import io.millrace.v1.TrimTopicRequest;
 import java.time.Duration;
 import java.time.Instant;
@@ -440,7 +439,11 @@ public final class Admin {
     /** Looks up the offset of {@code place} in each partition. */
     public Map<TopicPartition, FoundOffset> offsets(Collection<TopicPartition> partitions, StartAt place) {
         Map<TopicPartition, FoundOffset> found = new TreeMap<>();
-        listOffsets(partitions, Wire.startPoint(place))
+        listOffsets(
+                        partitions,
+                        OffsetQuery.newBuilder()
+                                .setPoint(Wire.startPoint(place))
+                                .build())
                 .forEach((partition, answer) -> found.put(
                         partition,
                         new FoundOffset(
@@ -451,7 +454,7 @@ public final class Admin {
         return found;
     }
 
-    Map<TopicPartition, OffsetAnswer> listOffsets(Collection<TopicPartition> partitions, StartPoint point) {
+    Map<TopicPartition, OffsetAnswer> listOffsets(Collection<TopicPartition> partitions, OffsetQuery query) {
         try {
             Map<TopicPartition, OffsetAnswer> found = new TreeMap<>();
             calls.forEachPartition(
@@ -461,10 +464,8 @@ public final class Admin {
                     Unary.of(getListOffsetsMethod()),
                     parts -> {
                         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
-                        parts.forEach(each -> request.addQueries(OffsetQuery.newBuilder()
-                                .setTopic(each.topic())
-                                .setPartition(each.partition())
-                                .setPoint(point)));
+                        parts.forEach(each -> request.addQueries(
+                                query.toBuilder().setTopic(each.topic()).setPartition(each.partition())));
                         return request.build();
                     },
                     response -> response.getAnswersList(),

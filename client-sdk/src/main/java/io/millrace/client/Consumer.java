@@ -11,7 +11,6 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.member.PartitionId;
-import io.millrace.record.RecordHeader;
 import io.millrace.replay.Bookmarks;
 import io.millrace.replay.ReplayPlanner;
 import io.millrace.replay.Span;
@@ -183,10 +182,14 @@ public final class Consumer implements AutoCloseable {
 
     /** Returns the progress of the {@link #replay}. Does not block. */
     public ReplayProgress progress() {
+        return requireReplay().progress();
+    }
+
+    private Replayer requireReplay() {
         if (replayer == null) {
             throw new IllegalStateException("the consumer has no replay; call replay first");
         }
-        return replayer.progress();
+        return replayer;
     }
 
     /**
@@ -375,7 +378,27 @@ public final class Consumer implements AutoCloseable {
         if (present != null) {
             return present.poll(nanos, max);
         }
-        return replayer == null ? read(nanos, max) : replayer.poll(nanos, max);
+        return replayer == null
+                ? read(nanos, max)
+                : collect(sink -> requireReplay().poll(nanos, max, sink));
+    }
+
+    /**
+     * As {@link #poll(Duration)} in a {@link #replay}, but passes each record to the handler without copying its key and value.
+     * The handler must not call this consumer. If it throws, so does this method, and the next poll begins with the same record.
+     *
+     * @return the number of records
+     */
+    public int pollViews(Duration timeout, java.util.function.Consumer<RecordView> handler) {
+        try {
+            return requireReplay()
+                    .poll(
+                            Waits.nanos(timeout),
+                            config.maxPollRecords(),
+                            (id, record, epoch) -> new RecordView(id, record, epoch).passTo(handler));
+        } catch (FaultException e) {
+            throw Failures.of(e);
+        }
     }
 
     /** Like {@link #poll(Duration)}, with deserialized keys and values. */
@@ -399,24 +422,11 @@ public final class Consumer implements AutoCloseable {
     private static List<ConsumerRecord> collect(ToIntFunction<RecordSink> poll) {
         List<ConsumerRecord> records = new ArrayList<>();
         try {
-            var unused = poll.applyAsInt((topic, partition, offset, timestamp, key, value, headers, leaderEpoch) ->
-                    records.add(new ConsumerRecord(
-                            topic, partition, offset, timestamp, key, value, headers(headers), leaderEpoch)));
+            var unused = poll.applyAsInt((id, record, epoch) -> records.add(new RecordView(id, record, epoch).copy()));
         } catch (FaultException e) {
             throw Failures.of(e);
         }
         return records;
-    }
-
-    private static List<Header> headers(List<RecordHeader> headers) {
-        if (headers.isEmpty()) {
-            return List.of();
-        }
-        List<Header> converted = new ArrayList<>(headers.size());
-        for (RecordHeader each : headers) {
-            converted.add(new Header(each.key(), each.value()));
-        }
-        return converted;
     }
 
     /** Makes the current or next {@link #poll} return immediately. May be called from any thread. */
@@ -606,6 +616,7 @@ public final class Consumer implements AutoCloseable {
     }
 
     private void leave() {
+        session.requireNoDelivery();
         PollingMember present = member;
         if (present != null) {
             present.requireNoCallback();

@@ -5,6 +5,7 @@ import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.TopicImage;
 import io.millrace.client.consume.Distance;
 import io.millrace.client.consume.FetchSession;
+import io.millrace.client.consume.RecordSink;
 import io.millrace.replay.Bound;
 import io.millrace.replay.ReplayPlan;
 import io.millrace.replay.ReplayPlanner;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,7 +39,7 @@ final class Replayer {
     private final ByteString topicId;
     private final AddedPartitions added;
     private final Bookmark end;
-    private final List<String> warnings;
+    private List<String> warnings;
     private long nextCheckNanos;
     private boolean hasPolled;
 
@@ -86,10 +88,10 @@ final class Replayer {
                 topic.id(),
                 topic.partitionCount(),
                 config.isolation() == ConsumerConfig.Isolation.READ_UNCOMMITTED,
-                (numbers, point) -> {
+                (numbers, query) -> {
                     List<TopicPartition> partitions = partitions(topic.name(), numbers);
                     return partitions.stream()
-                            .map(admin.listOffsets(partitions, point)::get)
+                            .map(admin.listOffsets(partitions, query)::get)
                             .toList();
                 });
     }
@@ -113,7 +115,7 @@ final class Replayer {
     }
 
     /** Stops waiting when the replay catches up, because its last offsets may have no records. */
-    List<ConsumerRecord> poll(long timeoutNanos, int maxRecords) {
+    int poll(long timeoutNanos, int maxRecords, RecordSink sink) {
         boolean awaitsEnd = !session.distance().isCaughtUp() || !(hasPolled || replay.follows);
         hasPolled = true;
         long deadline = cluster.nanos() + timeoutNanos;
@@ -122,8 +124,8 @@ final class Replayer {
             while (true) {
                 addPartitionsIfDue();
                 long left = Math.max(0, deadline - cluster.nanos());
-                List<ConsumerRecord> records = consumer.read(Math.min(left, CHECK_NANOS), maxRecords);
-                if (!records.isEmpty()
+                int records = session.poll(maxRecords, Math.min(left, CHECK_NANOS), sink);
+                if (records > 0
                         || consumer.isWokenUp()
                         || left == 0
                         || (awaitsEnd && session.distance().isCaughtUp())) {
@@ -175,6 +177,11 @@ final class Replayer {
 
     ReplayProgress progress() {
         Distance distance = session.distance();
+        if (distance.startHasRisen() && !warnings.contains(ReplayPlan.START_HAS_RISEN)) {
+            LOG.warn("Topic {}: {}", replay.topic, ReplayPlan.START_HAS_RISEN);
+            warnings = Stream.concat(warnings.stream(), Stream.of(ReplayPlan.START_HAS_RISEN))
+                    .toList();
+        }
         return new ReplayProgress(
                 distance.total() - distance.remaining(), distance.total(), distance.isCaughtUp(), end, warnings);
     }

@@ -249,12 +249,24 @@ class ConsumerModelTest {
             for (int i = random.nextInt(3); i > 0; i--) {
                 poll(member, false);
             }
-            if (new Place(requireNonNull(before).ownerEpoch(), wrong)
-                    .equals(places(member).get(partition))) {
+            boolean seeksBack = random.nextBoolean();
+            if (seeksBack
+                    && new Place(requireNonNull(before).ownerEpoch(), wrong)
+                            .equals(places(member).get(partition))) {
                 member.consumer.seek(partition, before.position());
             }
-            // A commit of the wrong offset that is still in transit would succeed now.
+            // A commit of the wrong offset would succeed now. A paused consumer does not learn that it has become
+            // valid.
+            if (!seeksBack) {
+                member.consumer.pause(member.consumer.assignment());
+            }
             cluster.append(number, 5, 100);
+            if (!seeksBack) {
+                leave(member);
+            } else if (random.nextBoolean()) {
+                poll(member, false);
+                leave(member);
+            }
         }
 
         private void commit(Member member) {

@@ -9,9 +9,11 @@ import io.millrace.error.ErrorCode;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
+import io.millrace.replay.ReplayPlan;
 import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.Seeds;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -52,7 +54,8 @@ class ReplayModelTest {
         /** The records before the end of the replay, when that was chosen. */
         private List<Long> beforeEnd = List.of();
 
-        private boolean isAtStart;
+        /** The log start when the first replay began. */
+        private long start;
 
         boolean hasLost(List<Long> records) {
             return records.size() > written.size()
@@ -218,7 +221,9 @@ class ReplayModelTest {
                     .build());
             Replay replay = saved == null ? Replay.of("t") : Replay.of("t").from(Bookmark.parse(saved));
             if (saved == null) {
-                logs.forEach(log -> log.isAtStart = true);
+                for (int partition = 0; partition < logs.size(); partition++) {
+                    logs.get(partition).start = cluster.logStart(partition);
+                }
             }
             if (end != null) {
                 Replay bounded = replay.to(end);
@@ -255,11 +260,10 @@ class ReplayModelTest {
 
         private void poll() {
             try {
-                for (ConsumerRecord record : consumer.poll(Duration.ofMillis(2))) {
+                for (ConsumerRecord record : random.nextBoolean() ? consumer.poll(Duration.ofMillis(2)) : pollViews()) {
                     Log log = logs.get(record.partition());
                     pass(record.partition(), record.offset());
                     log.passed.add(record.timestampMillis());
-                    log.isAtStart = false;
                     assertThat(log.hasLost(log.passed))
                             .as("a record follows a loss without an error")
                             .isFalse();
@@ -274,13 +278,35 @@ class ReplayModelTest {
             }
         }
 
+        /** The handler sometimes throws, because it calls the consumer. Its record must then come again. */
+        private List<ConsumerRecord> pollViews() {
+            List<ConsumerRecord> copies = new ArrayList<>();
+            List<RecordView> views = new ArrayList<>();
+            try {
+                int count = consumer.pollViews(Duration.ofMillis(2), view -> {
+                    if (random.nextInt(10) == 0) {
+                        consumer.assign(List.of());
+                    }
+                    assertThat(view.value())
+                            .isEqualTo(ByteBuffer.wrap(view.copy().value()))
+                            .matches(ByteBuffer::isReadOnly);
+                    copies.add(view.copy());
+                    views.add(view);
+                });
+                assertThat(copies).hasSize(count);
+            } catch (IllegalStateException e) {
+                assertThat(e).hasMessageContaining("must not call its consumer");
+            }
+            views.stream()
+                    .findFirst()
+                    .ifPresent(view -> assertThatThrownBy(view::value).hasMessageContaining("expired"));
+            return copies;
+        }
+
         private void save() {
             Bookmark bookmark = consumer.bookmark();
             saved = bookmark.toString();
-            bookmark.offsets().forEach((partition, next) -> {
-                pass(partition, next);
-                logs.get(partition).isAtStart &= next == 0;
-            });
+            bookmark.offsets().forEach(this::pass);
         }
 
         /** Checks that the application may move to this offset without a record. */
@@ -291,7 +317,10 @@ class ReplayModelTest {
                     .isGreaterThanOrEqualTo(log.passed.size());
             for (int skipped = log.passed.size(); skipped < offset; skipped++) {
                 long record = log.written.get(skipped);
-                assertThat(emptied.contains(record) || (log.isAtStart && skipped < cluster.logStart(partition)))
+                assertThat(emptied.contains(record)
+                                || skipped < log.start
+                                || (consumer.progress().warnings().contains(ReplayPlan.START_HAS_RISEN)
+                                        && skipped < cluster.logStart(partition)))
                         .as("offset %d of partition %d may be skipped", skipped, partition)
                         .isTrue();
                 log.passed.add(record);

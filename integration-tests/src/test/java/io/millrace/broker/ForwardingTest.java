@@ -185,6 +185,29 @@ final class ForwardingTest {
         transforms(cluster, cluster.broker(3));
     }
 
+    @Test
+    void aSubscriptionReadsABacklogInFewRoundTrips(@Shared TestCluster cluster) {
+        TestBroker other = cluster.broker(cluster.leader(1, cluster.createTopic(1, "backlog", 1), 0) % 3 + 1);
+        int batches = 24;
+        try (TestCall<ProduceRequest, ProduceResponse> writer = produce(other)) {
+            for (int i = 0; i < batches; i++) {
+                assertThat(writer.send(ProduceFetchTest.request("backlog", 0, bigBatch(i)))
+                                .getResults(0)
+                                .getBaseOffset())
+                        .isEqualTo(i);
+            }
+        }
+        double before = Counters.of(other).requests();
+        SubscribeRequest.Builder request =
+                SubscribeRequest.newBuilder().setTopic("backlog").setStopAtEnd(true);
+        request.getFromBuilder().setStart(true);
+        assertThat(FetchServiceGrpc.newBlockingStub(other.forwardingChannel()).subscribe(request.build()))
+                .toIterable()
+                .flatExtracting(SubscribeResponse::getRecordsList)
+                .hasSize(batches);
+        assertThat(Counters.of(other).requests() - before).isBetween(1.0, batches / 2.0);
+    }
+
     private record Counters(double requests, double bytes, double failures) {
         static Counters of(TestBroker broker) {
             return new Counters(

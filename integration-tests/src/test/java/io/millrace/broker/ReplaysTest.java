@@ -33,6 +33,7 @@ import io.millrace.v1.SubscribeResponse;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -250,6 +251,56 @@ final class ReplaysTest {
                 fromStart().setResume(to).setToMarks(from),
                 "--from bookmark:" + stored(to) + " --to bookmark:" + stored(from),
                 ErrorCode.INVALID_REQUEST);
+    }
+
+    @Test
+    void anEndTimeBehindAnOpenTransactionWaitsForIt() {
+        try (Consumer consumer = client.newConsumer()) {
+            List<Iterator<SubscribeResponse>> streams = new ArrayList<>();
+            client.transactions(topic).run(transaction -> {
+                transaction.send(record(0, "open").atTime(0));
+                transaction.flush();
+                write(1, 6);
+                consumer.replay(Replay.of(topic).to(StartAt.time(Instant.ofEpochSecond(4))));
+                assertThat(consumer.progress().end().offsets()).containsEntry(0, 2L);
+                assertThat(consumer.progress().warnings())
+                        .singleElement()
+                        .asString()
+                        .contains("open transaction", "partition 0");
+                streams.add(cluster.broker(2)
+                        .fetch()
+                        .read(fromStart()
+                                .setTo(StartPoint.newBuilder().setTimestampMillis(4_000))
+                                .build()));
+                assertThat(streams.get(0).next().getWarningsList())
+                        .isEqualTo(consumer.progress().warnings());
+            });
+            assertThat(values(ImmutableList.copyOf(streams.get(0)))).containsExactlyInAnyOrder("open", "1", "2", "3");
+        }
+    }
+
+    @Test
+    void aTrimIsReportedAlsoInAPartitionThatWasNotReadYet() throws IOException {
+        write(0, 4);
+        Path file = directory.resolve("position");
+        consume("--max 0 --bookmark " + file);
+        consume("--max 1 --partition 1 --group " + topic);
+        var first = read(whole()).get(0).getBookmark();
+        client.admin().trimTopic(topic, Map.of(1, 2L));
+
+        assertRefused(
+                Replay.of(topic).from(forJava(first)),
+                whole().setResume(first),
+                "--bookmark " + file,
+                ErrorCode.OFFSET_OUT_OF_RANGE);
+        assertThatThrownBy(() -> read(whole().setResume(first))).hasMessageContaining(topic + "/1");
+
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+        for (String store : List.of("--bookmark " + file, "--group " + topic)) {
+            assertThat(consume(store + " --skip-lost").err()).contains("warning");
+            assertThat(consume(store).exitCode()).as(store).isZero();
+        }
+        assertThat(Files.getPosixFilePermissions(file)).hasSize(2);
     }
 
     @Test

@@ -145,6 +145,19 @@ final class SharedReadTest {
     }
 
     @Test
+    void fetchedRecordsAreNotReadAgainAfterAWaitForCommits() throws Exception {
+        create(1, 20_000);
+        Member member = new Member(1, 8, 0);
+        member.readUntil(8);
+        client.admin().trimTopic(name, Map.of(0, 16L)); // A second fetch would fail.
+
+        member.commit();
+        member.readUntil(16);
+
+        assertThat(member.records).endsWith("0/15");
+    }
+
+    @Test
     void aMemberThatDoesNotCommitLosesThePartitionAfterTheTimeout() throws Exception {
         create(2, 4);
         Member first = new Member(2, 0, 300);

@@ -16,7 +16,7 @@ public record StoredBookmarks(Examples examples, String topic) {
         StoredBookmarks readers =
                 new StoredBookmarks(new Examples(Files.createTempDirectory(directory, "readers"), bootstrap), topic);
         Examples.outputOf(readers.java(), 0);
-        Examples.outputOf(readers.python(), 0);
+        assertThat(Examples.outputOf(readers.python(), 0)).doesNotContain("libprotobuf");
         assertThat(readers.consume().exitCode()).isZero();
         return readers;
     }

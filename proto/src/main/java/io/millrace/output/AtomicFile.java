@@ -21,8 +21,13 @@ import java.util.UUID;
 public final class AtomicFile {
     private AtomicFile() {}
 
+    /** The new file has no permission that the old one lacked. */
     public static void replace(Path file, String text) throws IOException {
-        write(file, text);
+        if (isPosix(file) && Files.exists(file)) {
+            write(file, text, PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(file)));
+        } else {
+            write(file, text);
+        }
     }
 
     /** As {@link #replace}, for a file that only its owner may read. */

@@ -462,6 +462,12 @@ public final class BatchReader implements RecordContent, AutoCloseable {
         return isStreamed ? view(loadedKey, 0, keyLength) : view(in.bytes(), keyPosition, keyLength);
     }
 
+    /** Returns a view of the value, without a copy; valid until the cursor moves. */
+    public @Nullable ByteBuffer valueView() {
+        loadBefore(HEADERS);
+        return isStreamed ? view(loadedValue, 0, valueLength) : view(in.bytes(), valuePosition, valueLength);
+    }
+
     private static @Nullable ByteBuffer view(byte[] bytes, int from, int length) {
         return length < 0 ? null : ByteBuffer.wrap(bytes, from, length).slice().asReadOnlyBuffer();
     }

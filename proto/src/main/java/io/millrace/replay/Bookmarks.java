@@ -109,12 +109,13 @@ public final class Bookmarks {
         }
         int highest = Collections.max(bookmark.getMarksMap().keySet());
         if (highest >= partitionCount && !bookmark.getTopicId().isEmpty()) {
-            // A topic never loses a partition, so the metadata is older than the bookmark.
+            // Only a restore removes partitions, so the metadata is probably older than the bookmark.
             throw Faults.failed(
                     ErrorCode.TOPIC_NOT_READY,
                     "topic/" + topic + "/" + highest,
                     "The bookmark has partition " + highest
-                            + ", which this broker does not know yet. Try again, or use another broker.");
+                            + ", which this broker does not know yet. Try again, or use another broker."
+                            + " If the cluster was restored from an older backup, add the partitions again.");
         }
         if (highest >= partitionCount) {
             throw Faults.failed(

@@ -13,6 +13,11 @@ import java.util.Map;
  * @param warnings why the replay may lack records that its user expects
  */
 public record ReplayPlan(ByteString topicId, List<Span> spans, List<String> warnings) {
+    /** The warning if a log start has risen between the plan and the first fetch. */
+    public static final String START_HAS_RISEN =
+            "The oldest records of the replay were deleted before it could read them."
+                    + " It continues at the new log start.";
+
     /** Returns where the replay is caught up. */
     public Bookmark end() {
         Map<Integer, Mark> marks = new HashMap<>();

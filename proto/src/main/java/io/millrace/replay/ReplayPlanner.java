@@ -2,9 +2,11 @@ package io.millrace.replay;
 
 import com.google.protobuf.ByteString;
 import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.v1.Mark;
 import io.millrace.v1.OffsetAnswer;
+import io.millrace.v1.OffsetQuery;
 import io.millrace.v1.StartPoint;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,7 +26,7 @@ public record ReplayPlanner(
     /** Calls ListOffsets at the leaders. */
     public interface Lookup {
         /** Returns one answer for each partition, in their order, or throws the first error. */
-        List<OffsetAnswer> find(List<Integer> partitions, StartPoint point);
+        List<OffsetAnswer> find(List<Integer> partitions, OffsetQuery query);
     }
 
     /** Checks all that needs no lookup. A caller with a group does this before its claim fences the previous owner. */
@@ -50,11 +52,12 @@ public record ReplayPlanner(
     public ReplayPlan plan(List<Integer> partitions, Bound from, @Nullable Bound to) {
         check(from, to);
         // In this order, a growing log cannot put the end before the start.
-        List<OffsetAnswer> logs = lookup.find(partitions, Bound.END.point());
-        List<Mark> firsts = marks(partitions, from, logs);
-        List<Mark> lasts = marks(partitions, to == null ? Bound.END : to, logs);
+        List<OffsetAnswer> logs = find(partitions, Bound.END.point());
+        List<Mark> firsts = marks(partitions, from, logs, false);
+        List<Mark> lasts = marks(partitions, to == null ? Bound.END : to, logs, true);
         List<Span> spans = new ArrayList<>();
         List<Integer> trimmed = new ArrayList<>();
+        List<Integer> unstable = new ArrayList<>();
         for (int i = 0; i < partitions.size(); i++) {
             OffsetAnswer log = logs.get(i);
             Span span = span(partitions.get(i), log, from, firsts.get(i), to, lasts.get(i));
@@ -64,8 +67,24 @@ public record ReplayPlanner(
                     || (!firsts.get(i).hasNext() && span.stop() < log.getLogStart())) {
                 trimmed.add(span.partition());
             }
+            if (!readsUncommitted
+                    && log.getOffset() < log.getLogEnd()
+                    && span.to().getNext()
+                            > Math.max(log.getOffset(), span.from().getNext())) {
+                unstable.add(span.partition());
+            }
         }
-        return new ReplayPlan(topicId, spans, trimmed.isEmpty() ? List.of() : List.of(warning(trimmed)));
+        return new ReplayPlan(topicId, spans, warnings(trimmed, unstable));
+    }
+
+    /** The offset of a time does not depend on which transactions are open. */
+    private List<OffsetAnswer> find(List<Integer> partitions, StartPoint point) {
+        return lookup.find(
+                partitions,
+                OffsetQuery.newBuilder()
+                        .setPoint(point)
+                        .setUncommitted(point.hasTimestampMillis())
+                        .build());
     }
 
     private static boolean isAtTrimmedStart(@Nullable Bound bound, Mark mark, OffsetAnswer log) {
@@ -75,21 +94,49 @@ public record ReplayPlanner(
                 && mark.getNext() <= log.getLogStart();
     }
 
-    private String warning(List<Integer> trimmed) {
-        return "The replay of topic " + topic
-                + " may be incomplete: its range begins before the oldest retained record of partition "
-                + trimmed.get(0) + (trimmed.size() > 1 ? " and " + (trimmed.size() - 1) + " more" : "")
-                + ". Earlier records have been deleted.";
+    private List<String> warnings(List<Integer> trimmed, List<Integer> unstable) {
+        List<String> warnings = new ArrayList<>();
+        if (!trimmed.isEmpty()) {
+            warnings.add("The replay of topic " + topic
+                    + " may be incomplete: its range begins before the oldest retained record of " + named(trimmed)
+                    + ". Earlier records have been deleted.");
+        }
+        if (!unstable.isEmpty()) {
+            warnings.add("The replay of topic " + topic + " waits until an open transaction ends in " + named(unstable)
+                    + ".");
+        }
+        return List.copyOf(warnings);
     }
 
-    private List<Mark> marks(List<Integer> partitions, Bound bound, List<OffsetAnswer> logs) {
+    private static String named(List<Integer> partitions) {
+        return "partition " + partitions.get(0)
+                + (partitions.size() > 1 ? " and " + (partitions.size() - 1) + " more" : "");
+    }
+
+    private List<Mark> marks(List<Integer> partitions, Bound bound, List<OffsetAnswer> logs, boolean isEnd) {
         List<OffsetAnswer> found = bound instanceof Bound.Point at
                         && (at.point().hasOffset() || at.point().hasTimestampMillis())
-                ? lookup.find(partitions, at.point())
+                ? find(partitions, at.point())
                 : logs;
+        if (isEnd
+                && bound instanceof Bound.Point at
+                && at.point().hasTimestampMillis()
+                && found.stream().anyMatch(ReplayPlanner::stoppedAtTransaction)) {
+            throw Faults.failed(
+                    ErrorCode.TRANSACTION_NOT_READY,
+                    "topic/" + topic,
+                    "The end time of the replay is behind an open transaction, where brokers before release 0.5 cannot search."
+                            + " Retry when the transaction has ended.");
+        }
         return IntStream.range(0, partitions.size())
                 .mapToObj(i -> withEpoch(mark(partitions.get(i), bound, found.get(i)), logs.get(i)))
                 .toList();
+    }
+
+    private static boolean stoppedAtTransaction(OffsetAnswer atTime) {
+        return atTime.getTimestampMillis() == -1
+                && atTime.getLeaderEpoch() == -1
+                && atTime.getOffset() < atTime.getLogEnd();
     }
 
     private static Mark mark(int partition, Bound bound, OffsetAnswer found) {
@@ -124,7 +171,7 @@ public record ReplayPlanner(
         if (start.getNext() < end.getNext()) {
             if (to instanceof Bound.Marks && end.getNext() > log.getLogEnd()) {
                 // This fails, unless the first answer came from a former leader.
-                var unused = lookup.find(
+                var unused = find(
                         List.of(partition),
                         StartPoint.newBuilder().setOffset(end.getNext()).build());
             }

@@ -42,13 +42,14 @@ public final class ReplaySource implements RecordSource {
     private long records;
     private long storedNanos;
     private boolean wasCaughtUp;
+    private int shownWarnings;
 
     public ReplaySource(Consumer consumer, Options options, Progress progress, Terminal terminal) {
         this.consumer = consumer;
         this.options = options;
         this.progress = progress;
         this.terminal = terminal;
-        consumer.progress().warnings().forEach(this::warn);
+        showWarnings(consumer.progress());
         store(); // If the file cannot be written, nothing is printed.
     }
 
@@ -78,7 +79,12 @@ public final class ReplaySource implements RecordSource {
     private void recover(MillraceException failure) {
         if (options.skipsLost() && failure instanceof OffsetOutOfRangeException lost && lost.logStart() >= 0) {
             warn(lost.getMessage() + " (continuing because of --skip-lost)");
-            consumer.seek(lost.topicPartition(), Math.max(lost.logStart(), Math.min(lost.lostFrom(), lost.logEnd())));
+            TopicPartition partition = lost.topicPartition();
+            long before = consumer.position(partition);
+            consumer.seek(partition, Math.max(lost.logStart(), Math.min(lost.lostFrom(), lost.logEnd())));
+            if (options.commits() && consumer.position(partition) > before) {
+                uncommitted.put(partition, consumer.position(partition));
+            }
             return;
         }
         storeBookmark();
@@ -91,11 +97,17 @@ public final class ReplaySource implements RecordSource {
         terminal.err().flush();
     }
 
+    private void showWarnings(ReplayProgress now) {
+        now.warnings().stream().skip(shownWarnings).forEach(this::warn);
+        shownWarnings = now.warnings().size();
+    }
+
     private void showProgress() {
         if (wasCaughtUp) {
             return;
         }
         ReplayProgress now = consumer.progress();
+        showWarnings(now);
         wasCaughtUp = now.isCaughtUp();
         if (wasCaughtUp) {
             progress.end(records, options.follows() ? "caught up; waiting for new records" : "caught up");

@@ -9,10 +9,11 @@ import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replay.Span;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes fetched batches into records, as many at a time as are requested. It copies each value once, from the array
+ * Decodes fetched batches into records, as many at a time as are requested. It reads them in the array
  * that the network has filled. It verifies the CRC of each batch again. It never returns control batches, or records
  * below the position or from the stop on. Owned by the polling thread.
  */
@@ -22,6 +23,7 @@ final class ChunkDecoder {
     private int nextBatch;
     private @Nullable BatchHeader batch;
     private long memoryBytes;
+    private @Nullable Progress beforeThrow;
 
     /** Begins with a chunk that has batches. */
     void open(FetchedChunk fresh) {
@@ -99,15 +101,7 @@ final class ChunkDecoder {
                         && reader.offset() < stop) {
                     long offset = reader.offset();
                     if (offset >= next) {
-                        sink.record(
-                                id.topic(),
-                                id.partition(),
-                                offset,
-                                reader.timestamp(),
-                                reader.key(),
-                                reader.value(),
-                                reader.headers(),
-                                epoch);
+                        sink.record(id, reader, epoch);
                         next = offset + 1;
                         count++;
                         decodedBytes += reader.recordBytes();
@@ -121,7 +115,16 @@ final class ChunkDecoder {
             return new Progress(count, decodedBytes, next, epoch, false, null);
         } catch (InvalidBatchException e) {
             return new Progress(count, decodedBytes, next, epoch, true, damaged(id, next, e));
+        } catch (Throwable e) {
+            closeBatch();
+            beforeThrow = new Progress(count, decodedBytes, next, epoch, false, null);
+            throw e;
         }
+    }
+
+    /** Returns the state before the record for which the sink has thrown. The next {@link #decode} repeats that record. */
+    Progress beforeThrow() {
+        return Objects.requireNonNull(beforeThrow);
     }
 
     /** Opens the next batch, or passes it if it has no records to deliver. */

@@ -84,6 +84,9 @@ public final class FetchSession implements AutoCloseable {
     @GuardedBy("lock")
     private boolean hasThrown;
 
+    /** The polling thread, while it is in a sink. */
+    private @Nullable Thread delivering;
+
     private final ClusterView.Listener listener = new ClusterView.Listener() {
         @Override
         public void onChanged(String topic) {
@@ -141,6 +144,7 @@ public final class FetchSession implements AutoCloseable {
 
     /** Returns how far the partitions are from the ends of their spans. */
     public Distance distance() {
+        requireNoDelivery();
         lock.lock();
         try {
             return Distance.of(partitions.values());
@@ -282,6 +286,7 @@ public final class FetchSession implements AutoCloseable {
 
     @GuardedBy("lock")
     private PartitionFetch of(PartitionId id) {
+        requireNoDelivery();
         PartitionFetch found = partitions.get(id);
         if (found == null) {
             throw new IllegalArgumentException(id + " is not assigned");
@@ -376,13 +381,32 @@ public final class FetchSession implements AutoCloseable {
             if (turn == null) {
                 break;
             }
-            ChunkDecoder.Progress progress = turn.decoder()
-                    .decode(turn.position(), Math.min(turn.maxRecords(), maxRecords - count), leftBytes, sink);
-            end(turn, progress);
+            ChunkDecoder.Progress progress =
+                    deliver(turn, Math.min(turn.maxRecords(), maxRecords - count), leftBytes, sink);
             count += progress.records();
             leftBytes -= progress.bytes();
         }
         return count;
+    }
+
+    private ChunkDecoder.Progress deliver(Prefetched.Turn turn, int maxRecords, long maxBytes, RecordSink sink) {
+        ChunkDecoder.Progress progress = null;
+        delivering = Thread.currentThread();
+        try {
+            progress = turn.decoder().decode(turn.position(), maxRecords, maxBytes, sink);
+            return progress;
+        } finally {
+            delivering = null;
+            end(turn, progress == null ? turn.decoder().beforeThrow() : progress);
+        }
+    }
+
+    /** Throws inside a sink, where positions are not current, and a seek would free the bytes that are being read. */
+    public void requireNoDelivery() {
+        if (Thread.currentThread().equals(delivering)) {
+            throw new IllegalStateException(
+                    "the handler of pollViews must not call its consumer; do that after the poll");
+        }
     }
 
     private void end(Prefetched.Turn turn, ChunkDecoder.Progress progress) {

@@ -62,6 +62,9 @@ final class PartitionFetch {
     /** Whether reading begins at the log start, and no response has shown where that is. */
     private boolean atStart;
 
+    /** Whether records have expired before the first fetch from the log start. */
+    private boolean startHasRisen;
+
     /** The topic that the position belongs to; null: no request has named one yet. */
     private @Nullable ByteString topicId;
 
@@ -113,8 +116,9 @@ final class PartitionFetch {
         unchecked = false;
     }
 
+    /** A replay stores the offset of its start, so that it reports records that expire before it resumes. */
     Mark mark() {
-        return atStart ? Bookmarks.START : Bookmarks.mark(position, leaderEpoch);
+        return atStart && replayedTopicId == null ? Bookmarks.START : Bookmarks.mark(position, leaderEpoch);
     }
 
     PartitionId id() {
@@ -181,6 +185,11 @@ final class PartitionFetch {
     void seekToStart(long logStart) {
         seek(logStart);
         atStart = position < span.stop();
+        startHasRisen = true;
+    }
+
+    boolean startHasRisen() {
+        return startHasRisen;
     }
 
     boolean isAtStart() {

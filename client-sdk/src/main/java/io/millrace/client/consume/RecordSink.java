@@ -1,19 +1,11 @@
 package io.millrace.client.consume;
 
-import io.millrace.record.RecordHeader;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
+import io.millrace.member.PartitionId;
+import io.millrace.record.BatchReader;
 
 /** Receives records one by one, in offset order for each partition. It owns the arrays that it receives. */
 @FunctionalInterface
 public interface RecordSink {
-    void record(
-            String topic,
-            int partition,
-            long offset,
-            long timestamp,
-            byte @Nullable [] key,
-            byte @Nullable [] value,
-            List<RecordHeader> headers,
-            int leaderEpoch);
+    /** @param record is at the record, and is valid only during this call */
+    void record(PartitionId id, BatchReader record, int leaderEpoch);
 }

@@ -47,11 +47,21 @@ public final class BufferPool {
         public void close() {
             synchronized (BufferPool.this) {
                 if (region != null) {
+                    assert isOverwritten(buffer);
                     region.usedPages().clear(firstPage, firstPage + pages(buffer.capacity()));
                     region = null;
                 }
             }
         }
+    }
+
+    /** With assertions, a use after the close finds no valid batch. */
+    private static boolean isOverwritten(ByteBuffer buffer) {
+        byte[] zeros = new byte[PAGE_BYTES];
+        for (ByteBuffer rest = buffer.duplicate().clear(); rest.hasRemaining(); ) {
+            rest.put(zeros, 0, Math.min(zeros.length, rest.remaining()));
+        }
+        return true;
     }
 
     /** @param maxBytes the direct memory that the pool may allocate */

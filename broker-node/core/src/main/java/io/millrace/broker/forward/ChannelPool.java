@@ -36,6 +36,10 @@ public final class ChannelPool implements AutoCloseable {
     private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
     private static final int READ_CONNECTION = -1;
+    private static final int GRANTED_READ_CONNECTION = -2;
+
+    /** The grants of its calls limit the memory of that connection, so its window must limit nothing. */
+    private static final int GRANTED_WINDOW_BYTES = 1 << 30;
 
     private final IntFunction<@Nullable Address> addresses;
     private final PeerTls tls;
@@ -65,8 +69,9 @@ public final class ChannelPool implements AutoCloseable {
     }
 
     /** Returns a separate connection for fetches, so that waiting reads do not block appends. */
-    Channel readChannel(int broker) {
-        return connection(broker, READ_CONNECTION).channel();
+    Channel readChannel(int broker, boolean hasGrant) {
+        return connection(broker, hasGrant ? GRANTED_READ_CONNECTION : READ_CONNECTION)
+                .channel();
     }
 
     /** Creates a long-lived call on the first connection with fewer than {@code maxStreams}. The caller has to start it. */
@@ -108,8 +113,13 @@ public final class ChannelPool implements AutoCloseable {
         Connection connection = connections.get(key);
         if (connection == null || !connection.address().equals(address)) {
             closeIf((other, open) -> !open.address().equals(addresses.apply(other.broker()))); // moved or removed
-            connection = connections.computeIfAbsent(
-                    key, any -> new Connection(address, open(broker, address), new AtomicInteger()));
+            connection = connections.computeIfAbsent(key, any -> {
+                NettyChannelBuilder channel = builder(broker, address);
+                if (number == GRANTED_READ_CONNECTION) {
+                    channel.flowControlWindow(GRANTED_WINDOW_BYTES);
+                }
+                return new Connection(address, channel.build(), new AtomicInteger());
+            });
         }
         if (connection.channel().getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
             connection.channel().resetConnectBackoff(); // the backoff grows to minutes
@@ -119,6 +129,10 @@ public final class ChannelPool implements AutoCloseable {
 
     /** Opens a connection outside the pool. The caller has to shut it down. */
     public ManagedChannel open(int broker, Address address) {
+        return builder(broker, address).build();
+    }
+
+    private NettyChannelBuilder builder(int broker, Address address) {
         return options.apply(tls.secure(NettyChannelBuilder.forAddress(address.host(), address.port()), broker))
                 .userAgent(USER_AGENT)
                 .intercept(new ShutdownGuard())
@@ -126,8 +140,7 @@ public final class ChannelPool implements AutoCloseable {
                 // Detects an unresponsive broker. If there is a replication stream to it, disconnect() is called
                 // sooner.
                 .keepAliveTime(10, TimeUnit.SECONDS)
-                .keepAliveTimeout(5, TimeUnit.SECONDS)
-                .build();
+                .keepAliveTimeout(5, TimeUnit.SECONDS);
     }
 
     /** Closes the connections to an unresponsive broker. Its calls fail now, and the next call connects again. */

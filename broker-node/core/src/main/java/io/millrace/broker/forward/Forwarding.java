@@ -74,7 +74,7 @@ public final class Forwarding implements AutoCloseable {
             Metadata.Key.of("millrace-charged", Metadata.ASCII_STRING_MARSHALLER);
 
     /** Maximum number of bytes of one call that the network may deliver before they are requested. */
-    private static final int WINDOW_BYTES = 256 << 10;
+    static final int WINDOW_BYTES = 256 << 10;
 
     private static final int MESSAGE_OVERHEAD_BYTES = 1 << 20;
 
@@ -201,7 +201,8 @@ public final class Forwarding implements AutoCloseable {
      * @param maxBytes the maximum size of the whole answer
      * @param here reads the partitions that this broker leads
      */
-    public Reading reading(FetchRequest request, int maxBytes, Function<FetchRequest, Reading> here) {
+    public Reading reading(
+            FetchRequest request, int maxBytes, RemoteBacklogs backlogs, Function<FetchRequest, Reading> here) {
         Map<Integer, List<Integer>> byLeader = byLeader(
                 request.getPartsList(),
                 part -> leader(
@@ -212,15 +213,21 @@ public final class Forwarding implements AutoCloseable {
             List<SplitReading.Share> shares = new ArrayList<>();
             Context call = Context.current(); // the shares are read on other threads, too
             byLeader.forEach((broker, parts) -> shares.add(new SplitReading.Share(
-                    parts, share -> Origin.within(call, () -> at(broker, share, share.getMaxBytes(), here)))));
+                    parts,
+                    share -> Origin.within(call, () -> at(broker, share, share.getMaxBytes(), backlogs, here)))));
             return new SplitReading(request, maxBytes, shares);
         }
         int only = byLeader.isEmpty() ? HERE : byLeader.keySet().iterator().next();
-        return at(only, request, maxBytes, here);
+        return at(only, request, maxBytes, backlogs, here);
     }
 
-    private Reading at(int broker, FetchRequest request, int maxBytes, Function<FetchRequest, Reading> here) {
-        return broker == HERE ? here.apply(request) : new RemoteReading(broker, request, maxBytes, this);
+    private Reading at(
+            int broker,
+            FetchRequest request,
+            int maxBytes,
+            RemoteBacklogs backlogs,
+            Function<FetchRequest, Reading> here) {
+        return broker == HERE ? here.apply(request) : new RemoteReading(broker, request, maxBytes, backlogs, this);
     }
 
     /** Executes a unary call, with each part at its leader. No thread waits for the other brokers. */
@@ -373,8 +380,8 @@ public final class Forwarding implements AutoCloseable {
         return Origin.within(calls, () -> channels.newStream(broker, method, options, maxStreams));
     }
 
-    <Q, A> ClientCall<Q, A> newRead(int broker, MethodDescriptor<Q, A> method, CallOptions options) {
-        return Origin.within(calls, () -> channels.readChannel(broker).newCall(method, options));
+    <Q, A> ClientCall<Q, A> newRead(int broker, boolean hasGrant, MethodDescriptor<Q, A> method, CallOptions options) {
+        return Origin.within(calls, () -> channels.readChannel(broker, hasGrant).newCall(method, options));
     }
 
     Outcomes outcomes() {

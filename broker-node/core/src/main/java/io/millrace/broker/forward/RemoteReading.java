@@ -21,12 +21,16 @@ import org.jspecify.annotations.Nullable;
  * A fetch that another broker answers, in a call of its own. The call's headers signal that there is an answer, and its size. Its
  * bytes are read from the network only when they are requested, and until then the leader holds them. If that may take
  * long, the call is cancelled, and repeated when its turn has come. Thread safe.
+ *
+ * <p>Such a call has a small window, because it has no grant yet. The fetch of a backlog need not wait, so it obtains its grant
+ * first, and its call has a window for the whole response.
  */
 final class RemoteReading implements Reading {
     private final int broker;
     private final FetchRequest request;
     private final PartRotation rotation;
     private final int maxBytes;
+    private final RemoteBacklogs backlogs;
     private final @Nullable Origin origin = Origin.current();
     private final Forwarding forwarding;
     private final Outcomes outcomes;
@@ -46,7 +50,8 @@ final class RemoteReading implements Reading {
     @GuardedBy("lock")
     private boolean isUnwanted;
 
-    RemoteReading(int broker, FetchRequest request, int maxBytes, Forwarding forwarding) {
+    RemoteReading(int broker, FetchRequest request, int maxBytes, RemoteBacklogs backlogs, Forwarding forwarding) {
+        this.backlogs = backlogs;
         this.broker = broker;
         this.rotation = PartRotation.of(request);
         this.request = rotation.apply(request);
@@ -59,7 +64,12 @@ final class RemoteReading implements Reading {
     @Override
     public void start(Runnable whenReadable) {
         onReadable = whenReadable;
-        begin(request);
+        if (backlogs.take(request)) {
+            announcedBytes = maxBytes;
+            becomeReadable();
+        } else {
+            begin(request);
+        }
     }
 
     private void begin(FetchRequest asked) {
@@ -87,7 +97,7 @@ final class RemoteReading implements Reading {
         if (attempt != null) {
             attempt.ask();
         } else if (!answer.isDone()) {
-            // The call was cancelled by rest().
+            // The call has not begun, or was cancelled by rest().
             begin(request.toBuilder()
                     .setMaxWaitMillis(0)
                     .setMaxBytes(Math.min(maxBytes, allowedBytes))
@@ -187,7 +197,7 @@ final class RemoteReading implements Reading {
 
         private void begin(FetchRequest asked) {
             ClientCall<FetchRequest, FetchResponse> opened = forwarding.newRead(
-                    broker, FetchServiceGrpc.getFetchMethod(), Origin.with(origin, CallOptions.DEFAULT));
+                    broker, isAsked(), FetchServiceGrpc.getFetchMethod(), Origin.with(origin, CallOptions.DEFAULT));
             opened.start(this, new Metadata());
             opened.sendMessage(asked);
             opened.halfClose();
@@ -228,6 +238,7 @@ final class RemoteReading implements Reading {
         @Override
         public void onMessage(FetchResponse response) {
             traffic.responseReceived(response);
+            backlogs.answered(request, response);
             answer.complete(plain(rotation.revert(response)));
         }
 

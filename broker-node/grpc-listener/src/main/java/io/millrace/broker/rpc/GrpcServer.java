@@ -40,6 +40,7 @@ import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.GrpcSettings;
 import io.millrace.broker.rpc.call.RequestId;
 import io.millrace.broker.rpc.fetch.FetchService;
+import io.millrace.broker.rpc.fetch.LentReplies;
 import io.millrace.broker.rpc.group.GroupService;
 import io.millrace.broker.rpc.group.HostedMember;
 import io.millrace.broker.rpc.group.PositionService;
@@ -63,7 +64,6 @@ import io.millrace.v1.ProduceServiceGrpc;
 import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.TransactionServiceGrpc;
 import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import java.io.IOException;
 import java.time.Duration;
@@ -92,7 +92,7 @@ public final class GrpcServer {
      * arenas.
      */
     private static final ByteBufAllocator BUFFERS =
-            new PooledByteBufAllocator(true, 0, ThisJvm.machine().arenas(16 << 20), 8 << 10, 11, 256, 64, false);
+            new LentReplies.Allocator(ThisJvm.machine().arenas(16 << 20));
 
     private static final int KEEP_ALIVE_SECONDS = 30;
 

@@ -7,9 +7,13 @@ import java.util.Map;
 
 /** Finds the Netty buffers that a broker process has dropped without releasing them. */
 public final class BufferLeaks {
-    /** Netty tracks every buffer, but records only where it was allocated. These options override the launcher's. */
+    /**
+     * Netty tracks every buffer, but records only where it was allocated, and the buffers of responses are overwritten when
+     * they are released. These options override the launcher's.
+     */
     public static final String JAVA_OPTIONS =
-            "-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0";
+            "-Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0"
+                    + " -ea:io.millrace.broker.fetch.BufferPool";
 
     public static final Map<String, String> ENVIRONMENT = Map.of("MILLRACE_JAVA_OPTS", JAVA_OPTIONS);
 

@@ -15,7 +15,6 @@ import io.millrace.broker.forward.Reading;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.v1.FetchResponse;
 import io.millrace.v1.QueueServiceGrpc;
 import io.millrace.v1.SubscribeResponse;
 import io.millrace.v1.WorkResponse;
@@ -116,7 +115,9 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
 
     @Override
     public synchronized void sendMessage(A message) {
-        int size = message instanceof MessageLite known ? known.getSerializedSize() : 0;
+        int size = message instanceof FetchReply reply
+                ? reply.serializedSize()
+                : message instanceof MessageLite known ? known.getSerializedSize() : 0;
         releaseSent();
         if (size <= Admission.SMALL_BYTES || !hasRecords(message)) {
             unsentBytes += size;
@@ -128,7 +129,7 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
                 return;
             }
         }
-        if (headers != null && message instanceof FetchResponse) {
+        if (headers != null && message instanceof FetchReply) {
             headers.put(Reading.RESPONSE_BYTES, Integer.toString(size));
         }
         sendWaitingHeaders();
@@ -136,9 +137,7 @@ public final class AnswerMemory<Q, A> extends RefusableCall<Q, A> {
     }
 
     private static boolean hasRecords(Object message) {
-        return message instanceof FetchResponse
-                || message instanceof SubscribeResponse
-                || message instanceof WorkResponse;
+        return message instanceof FetchReply || message instanceof SubscribeResponse || message instanceof WorkResponse;
     }
 
     @Override

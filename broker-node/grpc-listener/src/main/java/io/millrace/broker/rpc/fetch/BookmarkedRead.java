@@ -18,6 +18,7 @@ final class BookmarkedRead implements StreamedRead<SubscribeResponse> {
     private final Heartbeat heartbeat;
     private boolean isFirst = true;
     private boolean wasCaughtUp;
+    private boolean hasReportedExpiry;
 
     BookmarkedRead(FetchSubscription subscription, ReplayPlan plan, LongSupplier nanos) {
         this.subscription = subscription;
@@ -32,8 +33,10 @@ final class BookmarkedRead implements StreamedRead<SubscribeResponse> {
         Bookmark.Builder moved =
                 Bookmark.newBuilder().setMarkCount(partitions.size()).setTopicId(plan.topicId());
         boolean isCaughtUp = true;
+        boolean startHasRisen = false;
         for (SubscribedPartition partition : partitions) {
             isCaughtUp &= partition.isCaughtUp();
+            startHasRisen |= partition.startHasRisen();
             Mark mark = partition.newMark();
             if (mark != null) {
                 moved.putMarks(partition.number(), mark);
@@ -46,6 +49,10 @@ final class BookmarkedRead implements StreamedRead<SubscribeResponse> {
         SubscribeResponse.Builder response = records == null ? SubscribeResponse.newBuilder() : records.toBuilder();
         if (isFirst) {
             response.setEnd(plan.end()).addAllWarnings(plan.warnings());
+        }
+        if (startHasRisen && !hasReportedExpiry) {
+            hasReportedExpiry = true;
+            response.addWarnings(ReplayPlan.START_HAS_RISEN);
         }
         isFirst = false;
         wasCaughtUp = isCaughtUp;

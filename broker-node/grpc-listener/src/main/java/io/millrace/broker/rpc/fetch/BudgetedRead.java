@@ -7,6 +7,7 @@ import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.forward.Reading;
 import io.millrace.broker.quota.Throttle;
+import io.millrace.broker.rpc.call.FetchReply;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import java.util.concurrent.CompletableFuture;
@@ -52,7 +53,13 @@ final class BudgetedRead {
     private boolean isAbandoned;
 
     /** A response, and its memory, which the receiver closes. */
-    record Answer(FetchResponse response, Grant grant) {}
+    record Answer(FetchReply reply, Grant grant) {
+        /** Releases an answer that is not sent. */
+        void discard() {
+            reply.buffers().close();
+            grant.close();
+        }
+    }
 
     /** @throws io.millrace.error.FaultException the request is invalid */
     BudgetedRead(
@@ -118,7 +125,7 @@ final class BudgetedRead {
                 Lane.READ,
                 RESULT_BYTES,
                 readings.readers(),
-                grant -> answer.complete(new Answer(FetchResponse.getDefaultInstance(), grant)));
+                grant -> answer.complete(new Answer(FetchReply.of(FetchResponse.getDefaultInstance()), grant)));
         return answer;
     }
 
@@ -170,12 +177,12 @@ final class BudgetedRead {
     private CompletableFuture<@Nullable Answer> read(Grant grant, long leastBytes) {
         int allowed = (int) Math.max(1, Math.min(Integer.MAX_VALUE, grant.bytes() - overheadBytes));
         return CompletableFuture.completedFuture(allowed)
-                .thenCompose(reading()::read)
+                .thenCompose(bytes -> readings.read(reading(), bytes))
                 .whenComplete((response, failure) -> {
                     if (response == null) {
                         grant.close();
                     } else {
-                        grant.settle(Math.max(leastBytes, response.getSerializedSize()));
+                        grant.settle(Math.max(leastBytes, response.serializedSize()));
                         charge(response);
                     }
                 })
@@ -185,11 +192,9 @@ final class BudgetedRead {
                         : CompletableFuture.failedFuture(failure));
     }
 
-    private void charge(FetchResponse response) {
+    private void charge(FetchReply reply) {
         if (throttle.isLimited()) {
-            throttle.charge(response.getResultsList().stream()
-                    .mapToLong(result -> result.getBatches().size())
-                    .sum());
+            throttle.charge(reply.batchBytes());
         }
     }
 
@@ -204,6 +209,11 @@ final class BudgetedRead {
         CompletableFuture<Boolean> readable = new CompletableFuture<>();
         again.start(() -> readable.complete(true));
         return readable.thenCompose(any -> read(neededBytes));
+    }
+
+    /** Returns whether other brokers have supplied records. */
+    boolean isRemote() {
+        return reading().remoteBytes() > 0;
     }
 
     /** As {@link Reading#rest}. */

@@ -1,8 +1,14 @@
 package io.millrace.broker.rpc.fetch;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.BindableService;
 import io.grpc.Context;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
@@ -11,6 +17,7 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.ClientFetches;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.forward.Forwarding;
+import io.millrace.broker.forward.RemoteBacklogs;
 import io.millrace.broker.forward.SplitCalls;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
@@ -18,6 +25,7 @@ import io.millrace.broker.quota.Throttle;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.FetchReply;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.call.StartPoints;
@@ -25,6 +33,7 @@ import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.group.HostedMember;
 import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.broker.rpc.transport.Transport;
+import io.millrace.replication.Isolation;
 import io.millrace.schemas.decode.RecordDecoder;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.v1.DecodeRequest;
@@ -42,6 +51,7 @@ import io.millrace.v1.SearchResponse;
 import io.millrace.v1.SubscribeRequest;
 import io.millrace.v1.SubscribeResponse;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -50,7 +60,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for reads. It only translates between messages and the core. */
-public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
+public final class FetchService implements FetchServiceGrpc.AsyncService, BindableService {
     /** The start of a subscription occupies a thread, so it waits only as long as an election can take. */
     private static final Duration MAX_START_TIME = Duration.ofSeconds(10);
 
@@ -93,16 +103,33 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
         this.members = members;
     }
 
+    /** Binds the generated service, except that Fetch responds with a {@link FetchReply}. */
     @Override
-    public StreamObserver<FetchRequest> fetch(StreamObserver<FetchResponse> responses) {
+    public ServerServiceDefinition bindService() {
+        ServerServiceDefinition generated = FetchServiceGrpc.bindService(this);
+        MethodDescriptor<FetchRequest, FetchResponse> usual = FetchServiceGrpc.getFetchMethod();
+        List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>(generated.getMethods());
+        methods.removeIf(each -> each.getMethodDescriptor().equals(usual));
+        methods.add(ServerMethodDefinition.create(
+                usual.toBuilder(usual.getRequestMarshaller(), new LentReplies()).build(),
+                ServerCalls.asyncBidiStreamingCall(this::openFetch)));
+        ServiceDescriptor.Builder descriptor = ServiceDescriptor.newBuilder(FetchServiceGrpc.SERVICE_NAME)
+                .setSchemaDescriptor(generated.getServiceDescriptor().getSchemaDescriptor());
+        methods.forEach(each -> descriptor.addMethod(each.getMethodDescriptor()));
+        ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(descriptor.build());
+        methods.forEach(service::addMethod);
+        return service.build();
+    }
+
+    private StreamObserver<FetchRequest> openFetch(StreamObserver<FetchReply> responses) {
         FetchStream stream =
-                new FetchStream(reads(others()), errors, gate, (ServerCallStreamObserver<FetchResponse>) responses);
+                new FetchStream(reads(others(), true), errors, gate, (ServerCallStreamObserver<FetchReply>) responses);
         stream.begin();
         return stream;
     }
 
     /** Returns what creates the reads of the call that runs on this thread. Other threads of the call may use it. */
-    private Function<FetchRequest, BudgetedRead> reads(@Nullable Forwarding others) {
+    private Function<FetchRequest, BudgetedRead> reads(@Nullable Forwarding others, boolean lends) {
         Caller caller = Callers.current();
         ClientFetches fetches =
                 new ClientFetches(core.fetches(), core.admission(), Transport.loopOfCurrentCall(readers));
@@ -114,7 +141,9 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                 readers,
                 maxResponseBytes,
                 Context.current(),
-                others);
+                others,
+                new RemoteBacklogs(),
+                lends);
         Throttle throttle = Callers.tenant().newReadThrottle();
         Context.current().addListener(ended -> throttle.release(), Runnable::run);
         return request -> new BudgetedRead(request, readings, core.admission(), caller, throttle, deadlines.nanos());
@@ -231,8 +260,8 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
 
     private <R extends MessageLite> void stream(
             StreamedRead<R> read, @Nullable Forwarding others, StreamObserver<R> responses) {
-        new SubscribeStream<>(
-                        read, reads(others), timers, readers, errors, gate, (ServerCallStreamObserver<R>) responses)
+        new SubscribeStream<>(read, reads(others, false), timers, readers, errors, gate, (ServerCallStreamObserver<R>)
+                        responses)
                 .begin();
     }
 
@@ -271,7 +300,8 @@ public final class FetchService extends FetchServiceGrpc.FetchServiceImplBase {
                     .find(
                             Callers.current(),
                             core.partitions().place(Callers.current(), null, query.getTopic(), query.getPartition()),
-                            StartPoints.of(query.getPoint(), new Fetches.StartPoint.AtEnd()));
+                            StartPoints.of(query.getPoint(), new Fetches.StartPoint.AtEnd()),
+                            query.getUncommitted() ? Isolation.UNCOMMITTED : Isolation.COMMITTED);
             return OffsetAnswer.newBuilder()
                     .setOffset(found.offset())
                     .setTimestampMillis(found.timestampMillis())

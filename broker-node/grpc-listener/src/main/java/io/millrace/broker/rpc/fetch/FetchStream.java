@@ -8,11 +8,11 @@ import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.rpc.call.CallReset;
 import io.millrace.broker.rpc.call.ClientStream;
 import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.FetchReply;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.rpc.transport.RequestMemory;
 import io.millrace.error.FaultException;
 import io.millrace.v1.FetchRequest;
-import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchSessionStep;
 import java.util.ArrayDeque;
 import java.util.HashSet;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * <p>Requests arrive on the call's serial thread, read results on any thread. The lock guards the response observer and
  * all fields.
  */
-final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
+final class FetchStream extends ClientStream<FetchRequest, FetchReply> {
     private static final Logger LOG = LoggerFactory.getLogger(FetchStream.class);
 
     static final int MAX_PIPELINED = 16;
@@ -87,13 +87,13 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
     }
 
     /** An answer that was read, and its memory. */
-    private record Prepared(Pending of, FetchResponse response, Grant grant) {}
+    private record Prepared(Pending of, BudgetedRead.Answer answer) {}
 
     FetchStream(
             Function<FetchRequest, BudgetedRead> reads,
             Errors errors,
             Gate gate,
-            ServerCallStreamObserver<FetchResponse> responses) {
+            ServerCallStreamObserver<FetchReply> responses) {
         super(errors, gate, responses);
         this.reads = reads;
     }
@@ -214,7 +214,7 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
             }
             if (untaken != null) {
                 resting = List.copyOf(readable);
-                awaiting = prepared == null ? List.of(untaken) : List.of(untaken, prepared.grant);
+                awaiting = prepared == null ? List.of(untaken) : List.of(untaken, prepared.answer.grant());
             }
             if (owesRequest && pending.size() < MAX_PIPELINED) {
                 owesRequest = false;
@@ -242,15 +242,15 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
 
     /** Sends an answer, and returns the memory to release; null: the network has not accepted all of it. */
     @GuardedBy("lock")
-    private @Nullable Grant send(Prepared answer) {
-        pending.remove(answer.of);
-        answer.of.kept.close();
-        responses.onNext(answer.response);
+    private @Nullable Grant send(Prepared next) {
+        pending.remove(next.of);
+        next.of.kept.close();
+        LentReplies.send(next.answer.reply().withRequestId(next.of.requestId), responses);
         boolean isTaken = responses.isReady();
         if (!isTaken) {
-            untaken = answer.grant;
+            untaken = next.answer.grant();
         }
-        return isTaken ? answer.grant : null;
+        return isTaken ? next.answer.grant() : null;
     }
 
     private void wasRead(Pending one, BudgetedRead.@Nullable Answer found, @Nullable Throwable failure) {
@@ -263,14 +263,11 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
             isReading = false;
             isWanted = !isEnded;
             if (isWanted && found != null) {
-                prepared = new Prepared(
-                        one,
-                        found.response().toBuilder().setRequestId(one.requestId).build(),
-                        found.grant());
+                prepared = new Prepared(one, found);
             }
         }
         if (found != null && !isWanted) {
-            found.grant().close();
+            found.discard();
         }
         pump();
     }
@@ -301,7 +298,7 @@ final class FetchStream extends ClientStream<FetchRequest, FetchResponse> {
         }
         left.forEach(Pending::abandon);
         if (unsent != null) {
-            unsent.grant.close();
+            unsent.answer.discard();
         }
     }
 }

@@ -10,9 +10,11 @@ import io.millrace.broker.fetch.ResponseBuffers;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.Origin;
 import io.millrace.broker.forward.Reading;
+import io.millrace.broker.forward.RemoteBacklogs;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
+import io.millrace.broker.rpc.call.FetchReply;
 import io.millrace.broker.rpc.call.WireBytes;
 import io.millrace.common.Faults;
 import io.millrace.replication.Isolation;
@@ -21,8 +23,11 @@ import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
 import io.millrace.v1.FetchSessionStep;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param readers may block
  * @param call the context of the call, which has its caller
  * @param others reads the partitions that other brokers lead; null: the client reads there itself
+ * @param lends whether replies may have pooled buffers, which their receiver must close
  */
 record Readings(
         ClientFetches fetches,
@@ -44,7 +50,9 @@ record Readings(
         Executor readers,
         int maxResponseBytes,
         Context call,
-        @Nullable Forwarding others) {
+        @Nullable Forwarding others,
+        RemoteBacklogs backlogs,
+        boolean lends) {
 
     /** Throws the fault of an invalid request. */
     Reading of(FetchRequest request) {
@@ -55,13 +63,29 @@ record Readings(
             }
             if (others != null) {
                 return others.reading(
-                        request.toBuilder().clearSession().clearRack().build(), maxBytes(request), this::share);
+                        request.toBuilder().clearSession().clearRack().build(),
+                        maxBytes(request),
+                        backlogs,
+                        this::share);
             }
             if (request.getSession() != FetchSessionStep.SESSION_OPEN) {
                 return new LocalReading(fetches.full(Callers.current(), query), false, false);
             }
             PendingFetch fetch = fetches.open(Callers.current(), query);
             return new LocalReading(fetch, fetches.hasSession(), false);
+        });
+    }
+
+    /** As {@link Reading#read}. */
+    CompletableFuture<@Nullable FetchReply> read(Reading reading, int allowedBytes) {
+        if (!lends || !(reading instanceof LocalReading local)) {
+            return reading.read(allowedBytes).thenApply(response -> response == null ? null : FetchReply.of(response));
+        }
+        ResponseBuffers buffers = new ResponseBuffers();
+        return local.read(allowedBytes, buffers).whenComplete((reply, failure) -> {
+            if (reply == null) {
+                buffers.close();
+            }
         });
     }
 
@@ -131,13 +155,22 @@ record Readings(
         return bytes <= 0 ? maxResponseBytes : Math.min(bytes, maxResponseBytes);
     }
 
-    private FetchResponse.Builder response(List<FetchAnswer> answers, IntUnaryOperator numbers) {
+    /** Puts the batches that these buffers own into {@code pooled}, instead of the response. */
+    private FetchResponse.Builder response(
+            List<FetchAnswer> answers,
+            IntUnaryOperator numbers,
+            ResponseBuffers buffers,
+            Map<Integer, ByteBuffer> pooled) {
         FetchResponse.Builder response = FetchResponse.newBuilder();
         for (FetchAnswer answer : answers) {
             FetchResult.Builder result = FetchResult.newBuilder().setPart(numbers.applyAsInt(answer.part()));
             if (answer instanceof FetchAnswer.Records records) {
                 Statuses.fill(result, records.status());
-                result.setBatches(WireBytes.wrapped(records.batches()));
+                if (buffers.owns(records.batches())) {
+                    pooled.put(response.getResultsCount(), records.batches());
+                } else {
+                    result.setBatches(WireBytes.wrapped(records.batches()));
+                }
             } else if (answer instanceof FetchAnswer.Redirect redirect) {
                 Statuses.fill(result, redirect.status());
                 BrokerEntry.Listener address = redirect.follower().client();
@@ -174,17 +207,23 @@ record Readings(
 
         @Override
         public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
-            // Protobuf would copy a direct buffer to the heap in any case.
-            return fetch.read(allowedBytes, ResponseBuffers.onHeap(), read -> {
+            return read(allowedBytes, ResponseBuffers.onHeap())
+                    .thenApply(reply -> reply == null ? null : reply.message());
+        }
+
+        private CompletableFuture<@Nullable FetchReply> read(int allowedBytes, ResponseBuffers buffers) {
+            return fetch.read(allowedBytes, buffers, read -> {
                 if (read.neededBytes() > 0) {
                     fetch.abandon();
                     throw new TooLargeException(read.neededBytes());
                 }
-                return response(
-                                read.answers(),
-                                part -> isIncremental ? read.parts().get(part).slot() : part)
-                        .setInSession(isInSession)
-                        .build();
+                Map<Integer, ByteBuffer> pooled = new HashMap<>();
+                FetchResponse.Builder response = response(
+                        read.answers(),
+                        part -> isIncremental ? read.parts().get(part).slot() : part,
+                        buffers,
+                        pooled);
+                return new FetchReply(response.setInSession(isInSession).build(), pooled, buffers);
             });
         }
 

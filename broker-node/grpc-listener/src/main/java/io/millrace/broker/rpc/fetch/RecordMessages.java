@@ -113,6 +113,10 @@ final class RecordMessages {
         runs.add(new Run(partition, batches, Iterators.peekingIterator(new Batches(batches).iterator())));
     }
 
+    boolean hasBatches() {
+        return !runs.isEmpty();
+    }
+
     /** Discards the remaining batches. The partitions store how far they were read. */
     void clear() {
         closeBatch();

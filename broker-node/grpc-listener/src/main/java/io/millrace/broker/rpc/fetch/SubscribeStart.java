@@ -56,7 +56,7 @@ record SubscribeStart(
                 IdBytes.of(topic.id()),
                 topic.partitions().size(),
                 false,
-                (some, point) -> lookUp(topic.name(), some, point));
+                (some, query) -> lookUp(topic.name(), some, query));
         Bound from = ReadRequests.from(request);
         Bound to = ReadRequests.to(request);
         planner.check(from, to);
@@ -87,15 +87,15 @@ record SubscribeStart(
     }
 
     List<Long> find(String topic, List<Integer> numbers, StartPoint point) {
-        return lookUp(topic, numbers, point).stream()
+        return lookUp(topic, numbers, OffsetQuery.newBuilder().setPoint(point).build()).stream()
                 .map(OffsetAnswer::getOffset)
                 .toList();
     }
 
-    private List<OffsetAnswer> lookUp(String topic, List<Integer> numbers, StartPoint point) {
+    private List<OffsetAnswer> lookUp(String topic, List<Integer> numbers, OffsetQuery query) {
         ListOffsetsRequest.Builder queries = ListOffsetsRequest.newBuilder();
-        numbers.forEach(number -> queries.addQueries(
-                OffsetQuery.newBuilder().setTopic(topic).setPartition(number).setPoint(point)));
+        numbers.forEach(
+                number -> queries.addQueries(query.toBuilder().setTopic(topic).setPartition(number)));
         List<OffsetAnswer> answers = offsets.apply(queries.build()).getAnswersList();
         answers.forEach(answer -> check(answer.hasError(), answer.getError()));
         return answers;
@@ -128,15 +128,17 @@ record SubscribeStart(
         }
     }
 
-    /** Adds the way out to a redirect. It may not help to follow it, since other partitions can have other leaders. */
+    /**
+     * Adds what the status text of a stream lacks: the partition of an offset, and the way out of a redirect. It may not help to
+     * follow a redirect, since other partitions can have other leaders.
+     */
     static Fault explained(Fault fault) {
-        return fault.detail() instanceof Fault.Leader
-                ? new Fault(
-                        fault.code(),
-                        fault.message() + " To subscribe at any broker, send the metadata 'millrace-forward: true'.",
-                        fault.resource(),
-                        fault.effect(),
-                        fault.detail())
-                : fault;
+        String message = fault.message();
+        if (fault.detail() instanceof Fault.Leader) {
+            message += " To subscribe at any broker, send the metadata 'millrace-forward: true'.";
+        } else if (fault.detail() instanceof Fault.OffsetRange) {
+            message = fault.resource() + ": " + message;
+        }
+        return new Fault(fault.code(), message, fault.resource(), fault.effect(), fault.detail());
     }
 }

@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 final class SubscribeStream<R extends MessageLite> {
     private static final int READ_BYTES = 256 << 10;
 
+    /** Each read at another broker takes a round trip, so these reads grow while the client takes all their records. */
+    private static final int MAX_REMOTE_READ_BYTES = 4 << 20;
+
     /**
      * Maximum wait of a fetch. It limits how long the subscription stays at a broker that has lost the leadership
      * without noticing it.
@@ -65,6 +68,8 @@ final class SubscribeStream<R extends MessageLite> {
     /** The memory that the next read needs to make progress; 0: any. */
     private long leastBytes;
 
+    private int readBytes = READ_BYTES;
+
     /** The size of the newest message. */
     private int sentBytes;
 
@@ -86,7 +91,7 @@ final class SubscribeStream<R extends MessageLite> {
 
         private Found(BudgetedRead.Answer answer) {
             this.grant = answer.grant();
-            this.answerBytes = answer.response().getSerializedSize();
+            this.answerBytes = answer.reply().serializedSize();
             this.grantedBytes = grant.bytes();
         }
 
@@ -146,6 +151,7 @@ final class SubscribeStream<R extends MessageLite> {
             }
             scheduleTick();
             if (subscription.update()) {
+                subscription.messages().clear();
                 dropAsked();
             }
             giveWay();
@@ -194,6 +200,9 @@ final class SubscribeStream<R extends MessageLite> {
             return false;
         }
 
+        if (awaitsCommits()) {
+            return false;
+        }
         dropFound();
         if (subscription.isDone()) {
             end();
@@ -206,8 +215,13 @@ final class SubscribeStream<R extends MessageLite> {
         return take();
     }
 
+    /** Whether a shared stream has fetched records that it may not send yet. */
+    private boolean awaitsCommits() {
+        return subscription.messages().isFull() && subscription.messages().hasBatches() && !subscription.isDone();
+    }
+
     private void ask() {
-        Asked next = new Asked(reads.apply(subscription.next(READ_BYTES, WAIT_MILLIS)), new CompletableFuture<>());
+        Asked next = new Asked(reads.apply(subscription.next(readBytes, WAIT_MILLIS)), new CompletableFuture<>());
         long least = leastBytes;
         asked = next;
         next.read().start(() -> {
@@ -236,7 +250,10 @@ final class SubscribeStream<R extends MessageLite> {
         }
         found = new Found(answer);
         leastBytes = 0;
-        if (!subscription.take(answer.response())) {
+        readBytes = done.read().isRemote()
+                ? (int) Math.max(READ_BYTES, Math.min(MAX_REMOTE_READ_BYTES, 8 * found.answerBytes))
+                : READ_BYTES;
+        if (!subscription.take(answer.reply().message())) {
             isPausing = true;
             var unused = timers.schedule(
                     () -> {
@@ -252,7 +269,7 @@ final class SubscribeStream<R extends MessageLite> {
     /** Keeps the answer for a client that is not ready, if a grant covers it and can be reclaimed. */
     private void watchStall() {
         Found held = found;
-        if (held == null || responses.isReady()) {
+        if (held == null || (responses.isReady() && !awaitsCommits())) {
             return;
         }
         boolean isLarge = sentBytes > Admission.SMALL_BYTES; // the connection's buffers count a small one
@@ -262,6 +279,7 @@ final class SubscribeStream<R extends MessageLite> {
             return;
         }
         if (!isCovered) {
+            readBytes = READ_BYTES;
             subscription.messages().clear();
             held.grantedBytes = Math.max(held.grantedBytes, sentBytes);
             held.grant.settle(held.grantedBytes);
@@ -297,6 +315,9 @@ final class SubscribeStream<R extends MessageLite> {
     }
 
     private void dropFound() {
+        if (subscription.messages().hasBatches()) {
+            readBytes = READ_BYTES;
+        }
         subscription.messages().clear();
         if (found != null) {
             found.grant.close();

@@ -28,6 +28,7 @@ final class SubscribedPartition {
     /** What the previous owner has finished ahead of the committed offset. */
     private Progress finished = Progress.at(0);
 
+    private boolean startHasRisen;
     private boolean hasMoved;
     private boolean hasNewMark = true;
     private @Nullable Long failingSinceNanos;
@@ -139,12 +140,19 @@ final class SubscribedPartition {
     boolean acceptsLogStart(long logStart) {
         if (isAtStart) {
             next = Math.min(logStart, end);
+            hasNewMark = true;
+            startHasRisen = true;
             leaderEpoch = -1;
         }
         if (next >= end) {
             served(knownEnd, true);
         }
         return isAtStart || isDone();
+    }
+
+    /** Whether records have expired before the first fetch from the log start. */
+    boolean startHasRisen() {
+        return startHasRisen;
     }
 
     /** Returns the mark at the first call, and if it has changed since the last one; otherwise null. */
@@ -154,7 +162,7 @@ final class SubscribedPartition {
             return null;
         }
         hasNewMark = false;
-        return isAtStart ? Bookmarks.START : Bookmarks.mark(next, leaderEpoch);
+        return Bookmarks.mark(next, leaderEpoch);
     }
 
     /** Returns the position if it has moved since the last call; null: it has not. */
@@ -188,7 +196,6 @@ final class SubscribedPartition {
     void served(long readableEnd, boolean isChecked) {
         knownEnd = Math.max(knownEnd, readableEnd);
         isUnchecked &= !isChecked;
-        hasNewMark |= isAtStart;
         isAtStart = false;
 
         failingSinceNanos = null;
