@@ -18,6 +18,7 @@ import io.millrace.it.backup.TestStore;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.cluster.MetricsPage;
 import io.millrace.it.cluster.ProcessCost;
+import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.testing.Release;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -99,6 +100,30 @@ final class OffloadMeasurement {
 
     private static void awaitLocalBytes(ForkedCluster broker, long limit) {
         BackupSteps.EVENTUALLY.until(() -> BackupSteps.localBytes(broker.admin(), BACKLOG), bytes -> bytes <= limit);
+    }
+
+    /** Offloads 1 GB that is already uploaded, with 100 ms added to each request. The time begins with the first read. */
+    @Test
+    void measuresOffloadingToASlowStore(@TempDir Path directory) throws IOException {
+        try (OffloadedBroker broker = new OffloadedBroker(TestStore.Kind.DIRECTORY, directory, "backup.interval=1d")) {
+            MillraceClient client = broker.client;
+            client.admin().createTopic(NewTopic.of(BACKLOG, BACKLOG_PARTITIONS));
+            Content backlog =
+                    BackupSteps.fill(client, BACKLOG, BACKLOG_PARTITIONS, scaled(100_000), BackupSteps.VALUE_BYTES);
+            client.admin().backups().create();
+            broker.store.latency(Duration.ofMillis(100));
+            long reads = broker.store.requests(FaultyStore.Operation.GET);
+            client.admin().alterTopicConfig(BACKLOG, Map.of("local.retention.bytes", "0"), List.of());
+            var soon = BackupSteps.EVENTUALLY.pollInterval(Duration.ofMillis(20));
+            soon.until(() -> broker.store.requests(FaultyStore.Operation.GET) > reads);
+            long start = System.nanoTime();
+            soon.until(() -> BackupSteps.localBytes(client.admin(), BACKLOG) == 0);
+            print(
+                    "at 100 ms for each request, a heap of %d MiB offloads %.0f MB/s",
+                    Runtime.getRuntime().maxMemory() >> 20, backlog.bytes() / 1e6 / secondsSince(start));
+            broker.store.latency(Duration.ZERO);
+            assertThat(BackupSteps.read(client, BACKLOG)).isEqualTo(backlog);
+        }
     }
 
     /** Offloads 5 GB in one partition and 1 GB in 200 others, and replays them with 30 ms added to each request. */

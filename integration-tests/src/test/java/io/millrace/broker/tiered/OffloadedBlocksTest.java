@@ -15,12 +15,18 @@ import io.millrace.objects.fixture.FaultyStore;
 import io.millrace.objects.format.Repository;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.testing.FullStage;
+import io.millrace.tiered.read.BlockVerification;
+import io.millrace.tiered.read.StoredBlocks;
+import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.Repositories;
+import io.millrace.tiered.restore.Verifications;
 import io.millrace.v1.AlterTopicConfigRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -107,6 +113,51 @@ final class OffloadedBlocksTest {
 
         assertThat(store.records(backUp(broker))).contains(topics);
         await().until(() -> topics.stream().allMatch(this::isOffloaded));
+    }
+
+    @Test
+    void severalPacksAreReadBackAtOnce() {
+        broker.createTopic("orders", 1);
+        for (int i = 0; i < 4; i++) {
+            publish(broker, "orders", "key", "record");
+            backUp(broker);
+        }
+        FaultyStore.Rule held = store.faults.hold(FaultyStore.Operation.GET, "/packs/");
+        try {
+            set("orders", "local.retention.bytes", 0);
+            await().until(() -> held.hits() >= 4);
+            assertThat(isOffloaded("orders")).isFalse();
+        } finally {
+            held.end();
+        }
+        await().until(() ->
+                blocks("orders").stream().allMatch(place("orders").shard().blockIndex()::isOffloaded));
+    }
+
+    @Test
+    void verificationsReadAhead() {
+        broker.createTopic("orders", 1);
+        for (int i = 0; i < 10; i++) {
+            publish(broker, "orders", "key", "x".repeat(900_000));
+        }
+        backUp(broker);
+        assertThat(blocks("orders")).hasSize(3);
+        var metadata = broker.broker.core().metadata();
+        Repositories repositories = new Repositories(store.faults, store.root.toString(), metadata::image);
+        List<Runnable> ahead = new ArrayList<>();
+        OverlappedReads reads = new OverlappedReads((bytes, read) -> ahead.add(read));
+
+        Verifications backups = new Verifications(metadata, repositories, reads, InstantSource.system());
+        assertThat(backups.verify("", null, 0, (bytes, total) -> {}).getDamagedRanges())
+                .isZero();
+        assertThat(ahead).hasSize(2);
+
+        ahead.clear();
+        var shard = place("orders").shard();
+        BlockVerification deep = new BlockVerification(StoredBlocks.of(repositories), reads);
+        deep.run(shard, shard.table().all().toList(), true, bytes -> true, damage -> {});
+        assertThat(deep.damagedBlocks()).isZero();
+        assertThat(ahead).hasSize(2);
     }
 
     private void flipBit(Repository repository, String topic, int positionInBlock) throws IOException {

@@ -34,7 +34,7 @@ final class OffloadParts {
         StoredBlocks blocks = StoredBlocks.of(repositories);
         RemoteReadBuffer buffer = store.buffer();
         core.fetches().expectOffloadedRecords();
-        BlockVerification verification = new BlockVerification(blocks);
+        BlockVerification verification = new BlockVerification(blocks, buffer.background());
         built.replicaCheck().checkBlocksWith(verification);
         core.erasures()
                 .backups()
@@ -50,12 +50,14 @@ final class OffloadParts {
                 host.topicConfigs(),
                 repositories::isUsable,
                 blocks,
+                buffer.background(),
                 disks::of,
                 failures,
                 host.nanos());
         Duration interval =
                 Comparators.min(Evictor.INTERVAL, host.config().backup().interval());
-        host.newTasks("offload tasks").every(failures.task(), interval, () -> evictor.run(shards.shards()));
+        PeriodicTasks tasks = host.newTasks("offload tasks");
+        tasks.every(failures.task(), interval, () -> evictor.run(shards::shards, tasks::isStopped));
         startRecall(host, role, blocks, disks);
 
         Metrics metrics = host.metrics();

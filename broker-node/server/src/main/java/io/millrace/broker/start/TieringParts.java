@@ -79,7 +79,11 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                                         built.core().metadata(),
                                         repositories,
                                         host.environment().random()),
-                                new Verifications(built.core().metadata(), repositories, services.clock()))),
+                                new Verifications(
+                                        built.core().metadata(),
+                                        repositories,
+                                        store.buffer().background(),
+                                        services.clock()))),
                 registration,
                 () -> backupThread.execute(() -> {
                     registration.register();

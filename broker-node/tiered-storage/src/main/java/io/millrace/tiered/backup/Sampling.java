@@ -5,6 +5,7 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.internal.v1.BackupRow;
 import io.millrace.internal.v1.BackupStatus;
+import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.restore.Verifications;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +36,8 @@ final class Sampling {
     Sampling(BackupServices services, MetadataTerm term) {
         this.services = services;
         this.term = term;
-        this.verifications = new Verifications(term.metadata(), services.repositories(), services.clock());
+        this.verifications =
+                new Verifications(term.metadata(), services.repositories(), OverlappedReads.NONE, services.clock());
         this.retry = FIRST_DELAY;
     }
 

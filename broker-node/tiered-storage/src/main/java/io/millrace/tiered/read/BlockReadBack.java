@@ -1,5 +1,6 @@
 package io.millrace.tiered.read;
 
+import com.google.common.collect.Iterators;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.record.BatchHeader;
 import io.millrace.replication.extent.ExtentReader.Damage;
@@ -7,11 +8,14 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.tiered.read.StoredBlocks.Content;
+import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.PackState;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -30,20 +34,29 @@ record BlockReadBack(StoredBlocks store, Shard shard) {
         return damage(block, store.read(block));
     }
 
-    /** Returns those blocks of one pack that were read and found intact. */
-    Set<ExtentRow> intact(List<ExtentRow> blocks) {
+    /** Returns, for the blocks of each pack in turn, those that were read and found intact. It reads ahead. */
+    Iterator<Set<ExtentRow>> intact(Collection<List<ExtentRow>> packs, OverlappedReads reads) {
+        List<List<List<ExtentRow>>> rangesByPack =
+                packs.stream().map(BlockReadBack::ranges).toList();
+        Iterator<Set<ExtentRow>> results =
+                reads.map(rangesByPack.stream().flatMap(List::stream).toList(), StoredBlocks::rangeBytes, this::intact);
+        return Iterators.transform(rangesByPack.iterator(), ranges -> {
+            Set<ExtentRow> intact = new HashSet<>();
+            Iterators.limit(results, ranges.size()).forEachRemaining(intact::addAll);
+            return intact;
+        });
+    }
+
+    private Set<ExtentRow> intact(List<ExtentRow> range) {
         Set<ExtentRow> intact = new HashSet<>();
         try {
-            for (List<ExtentRow> range : ranges(blocks)) {
-                List<Content> contents = store.readRange(range);
-                for (int i = 0; i < range.size(); i++) {
-                    if (damage(range.get(i), contents.get(i)) == null) {
-                        intact.add(range.get(i));
-                    }
+            List<Content> contents = store.readRange(range);
+            for (int i = 0; i < range.size(); i++) {
+                if (damage(range.get(i), contents.get(i)) == null) {
+                    intact.add(range.get(i));
                 }
             }
         } catch (ObjectStoreException e) {
-            // A missing or truncated pack also lacks all later ranges.
             if (!e.isLoss()) {
                 throw e;
             }

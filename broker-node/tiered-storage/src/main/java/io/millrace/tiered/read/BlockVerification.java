@@ -12,12 +12,14 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Partition;
 import io.millrace.storage.PackId;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.PackState;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
@@ -27,10 +29,12 @@ import java.util.function.Consumer;
  */
 public final class BlockVerification implements BlockCheck {
     private final StoredBlocks store;
+    private final OverlappedReads reads;
     private final AtomicLong damagedBlocks = new AtomicLong();
 
-    public BlockVerification(StoredBlocks store) {
+    public BlockVerification(StoredBlocks store, OverlappedReads reads) {
         this.store = store;
+        this.reads = reads;
     }
 
     @Override
@@ -114,11 +118,14 @@ public final class BlockVerification implements BlockCheck {
             BlockReadBack readBack = new BlockReadBack(store, shard);
             Map<PackId, String> indexes = new HashMap<>();
             for (Partition partition : partitions) {
-                for (ExtentRow block : shard.blockIndex().all(partition.handle())) {
+                List<ExtentRow> blocks = shard.blockIndex().all(partition.handle());
+                Iterator<Optional<Damage>> results =
+                        reads.map(blocks, ExtentRow::length, block -> Optional.ofNullable(readBack.damage(block)));
+                for (ExtentRow block : blocks) {
                     if (!pace.next(block.length())) {
                         return;
                     }
-                    Damage damage = readBack.damage(block);
+                    Damage damage = results.next().orElse(null);
                     if (damage == null) {
                         String reason = indexes.computeIfAbsent(
                                 block.location().pack(),

@@ -15,6 +15,7 @@ import io.millrace.replication.state.tier.Evictions;
 import io.millrace.storage.PackId;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.tiered.repository.OverlappedReads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -58,6 +59,7 @@ public final class Evictor {
     private final TopicConfigs configs;
     private final BooleanSupplier isUsable;
     private final StoredBlocks store;
+    private final OverlappedReads reads;
     private final IntToLongFunction excessBytes;
     private final TaskFailures failures;
     private final LongSupplier nanos;
@@ -74,6 +76,7 @@ public final class Evictor {
             TopicConfigs configs,
             BooleanSupplier isUsable,
             StoredBlocks store,
+            OverlappedReads reads,
             IntToLongFunction excessBytes,
             TaskFailures failures,
             LongSupplier nanos) {
@@ -81,22 +84,35 @@ public final class Evictor {
         this.configs = configs;
         this.isUsable = isUsable;
         this.store = store;
+        this.reads = reads;
         this.excessBytes = excessBytes;
         this.failures = failures;
         this.nanos = nanos;
     }
 
-    /** Evicts what is due in those of the shards that this broker leads. A shard that fails does not affect the others. */
-    public void run(List<Shard> shards) {
+    /**
+     * Evicts what is due in those of the shards that this broker leads. They take turns until none has a backlog. A shard
+     * that fails does not affect the others.
+     */
+    public void run(Supplier<List<Shard>> shards, BooleanSupplier isStopped) {
+        boolean hasBacklog = true;
+        while (hasBacklog && !isStopped.getAsBoolean()) {
+            hasBacklog = takeTurns(shards.get());
+        }
+    }
+
+    private boolean takeTurns(List<Shard> shards) {
         List<Shard> leading =
                 shards.stream().filter(shard -> shard.leadership().leading()).toList();
         led.keySet().retainAll(leading);
         Map<Integer, Long> excess = new HashMap<>();
+        boolean hasBacklog = false;
         for (Shard shard : leading) {
             if (isUsable.getAsBoolean()) {
-                led.computeIfAbsent(shard, LedShard::new).run(excess);
+                hasBacklog |= led.computeIfAbsent(shard, LedShard::new).run(excess);
             }
         }
+        return hasBacklog;
     }
 
     public long evictedBytes() {
@@ -135,23 +151,27 @@ public final class Evictor {
             this.shard = shard;
         }
 
-        /** @param excess of the brokers that were queried in this run */
-        void run(Map<Integer, Long> excess) {
+        /**
+         * Returns whether the shard has a backlog.
+         *
+         * @param excess of the brokers that were queried in these turns
+         */
+        boolean run(Map<Integer, Long> excess) {
             try {
                 if (hasPassed(cleanedAt)) {
                     evictOldest(share(excess));
                 }
-                if (mayApplyRetention()) {
-                    evictBeyondRetention();
-                }
+                boolean hasBacklog = mayApplyRetention() && evictBeyondRetention();
                 if (failures.succeeded(shard.id())) {
                     LOG.info("Offloading of shard {} has resumed", shard.id());
                 }
+                return hasBacklog;
             } catch (RuntimeException e) {
                 String reason = String.valueOf(e.getMessage());
                 if (failures.failed(shard.id(), reason)) {
                     LOG.warn("Failed to offload records of shard {}; will retry: {}", shard.id(), reason);
                 }
+                return false;
             }
         }
 
@@ -208,10 +228,14 @@ public final class Evictor {
             return isUsable.getAsBoolean() && !shard.starts().isHeld();
         }
 
+        /** Returns whether it has made progress, and has reached a limit of the turn. */
         @SuppressWarnings("try") // the rewrite only has to be open
-        private void evictBeyondRetention() {
+        private boolean evictBeyondRetention() {
             try (Rewrites.Rewrite rewrite = shard.reassignments().rewrites().begin(partition -> true)) {
-                evict(beyondRetention(), this::mayApplyRetention, nanos.getAsLong() + READ_BACK_NANOS);
+                List<ExtentRow> due = beyondRetention();
+                long deadline = nanos.getAsLong() + READ_BACK_NANOS;
+                return evict(due, this::mayApplyRetention, deadline) > 0
+                        && (hasPassed(deadline) || due.size() >= BLOCKS_AT_ONCE);
             }
         }
 
@@ -264,9 +288,10 @@ public final class Evictor {
                             block -> block.location().pack().backup()))
                     .collect(Collectors.groupingBy(
                             block -> block.location().pack(), LinkedHashMap::new, Collectors.toList()));
+            Iterator<Set<ExtentRow>> readBack = new BlockReadBack(store, shard).intact(byPack.values(), reads);
             long bytes = 0;
             for (List<ExtentRow> ofPack : byPack.values()) {
-                Set<ExtentRow> intact = new BlockReadBack(store, shard).intact(ofPack);
+                Set<ExtentRow> intact = readBack.next();
                 if (!mayEvict.getAsBoolean()) {
                     break;
                 }

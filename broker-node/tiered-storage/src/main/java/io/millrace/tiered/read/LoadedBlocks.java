@@ -37,6 +37,9 @@ final class LoadedBlocks {
     /** Includes the blocks that are being loaded. */
     private long used;
 
+    /** The part of the used memory that background reads have. */
+    private long lent;
+
     private @Nullable Long fullSince;
 
     private static final class Entry {
@@ -100,7 +103,7 @@ final class LoadedBlocks {
 
     /** Returns the bytes that reading ahead may take now. It leaves half of the memory to reads that wait. */
     long spareBytes(long now) {
-        long spare = capacity / 2 - used;
+        long spare = capacity / 2 - (used - lent);
         for (Map.Entry<ExtentRow, Entry> each : entries.entrySet()) {
             spare += each.getValue().isReserved(now) ? 0 : cost(each.getKey());
         }
@@ -109,27 +112,46 @@ final class LoadedBlocks {
 
     /** Takes the memory for a load, which ends with {@link #put} or {@link #free}. False: it is reserved by others. */
     boolean allocate(ExtentRow block, long now) {
-        if (!fits(block) && (fullSince == null || now - fullSince >= SEARCH_PAUSE_NANOS)) {
+        return allocate(cost(block), now);
+    }
+
+    /** Takes the memory for a background read, which ends with {@link #takeBack}. They get at most half of it. */
+    boolean lend(long bytes, long now) {
+        if (lent + bytes > capacity / 2 || !allocate(bytes, now)) {
+            return false;
+        }
+        lent += bytes;
+        return true;
+    }
+
+    void takeBack(long bytes) {
+        lent -= bytes;
+        used -= bytes;
+        fullSince = null;
+    }
+
+    private boolean allocate(long bytes, long now) {
+        if (!fits(bytes) && (fullSince == null || now - fullSince >= SEARCH_PAUSE_NANOS)) {
             Iterator<Map.Entry<ExtentRow, Entry>> oldest = entries.entrySet().iterator();
-            while (!fits(block) && oldest.hasNext()) {
+            while (!fits(bytes) && oldest.hasNext()) {
                 Map.Entry<ExtentRow, Entry> each = oldest.next();
                 if (!each.getValue().isReserved(now)) {
                     used -= cost(each.getKey());
                     oldest.remove();
                 }
             }
-            fullSince = fits(block) ? null : Long.valueOf(now);
+            fullSince = fits(bytes) ? null : Long.valueOf(now);
         }
-        if (!fits(block)) {
+        if (!fits(bytes)) {
             return false;
         }
-        used += cost(block);
+        used += bytes;
         return true;
     }
 
     /** A block that exceeds the capacity is loaded alone. */
-    private boolean fits(ExtentRow block) {
-        return used == 0 || used + cost(block) <= capacity;
+    private boolean fits(long bytes) {
+        return used == 0 || used + bytes <= capacity;
     }
 
     void put(ExtentRow block, Content content, long now) {

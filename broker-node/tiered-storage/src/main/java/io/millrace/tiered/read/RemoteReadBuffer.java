@@ -7,6 +7,7 @@ import io.millrace.replication.extent.ExtentReader.Damage;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.tiered.read.StoredBlocks.Content;
+import io.millrace.tiered.repository.OverlappedReads;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -43,6 +44,7 @@ public final class RemoteReadBuffer implements BlockSource {
 
     private static final Logger LOG = LoggerFactory.getLogger(RemoteReadBuffer.class);
     private static final int READ_AHEAD_THREADS = 12;
+    private static final int BACKGROUND_THREADS = THREADS / 2;
     private static final int MAX_WAITING = 4096;
     private static final long WARN_EVERY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -72,6 +74,9 @@ public final class RemoteReadBuffer implements BlockSource {
 
     @GuardedBy("this")
     private long damagedBlocks;
+
+    @GuardedBy("this")
+    private int backgroundReads;
 
     /** One attempt to load a block. */
     private static final class Load {
@@ -181,6 +186,40 @@ public final class RemoteReadBuffer implements BlockSource {
         long now = nanos.getAsLong();
         memory.release(block, now);
         startWaiting(now);
+    }
+
+    /** Returns reads for background jobs, which use memory and threads of this buffer while no load waits for them. */
+    public OverlappedReads background() {
+        return new OverlappedReads(this::tryStartBackground);
+    }
+
+    private synchronized boolean tryStartBackground(long bytes, Runnable read) {
+        long now = nanos.getAsLong();
+        startWaiting(now);
+        boolean hasThread = backgroundReads < BACKGROUND_THREADS && running.size() + backgroundReads < THREADS;
+        if (!waiting.isEmpty() || !hasThread || !memory.lend(bytes, now)) {
+            return false;
+        }
+        backgroundReads++;
+        try {
+            threads.execute(() -> {
+                try {
+                    read.run();
+                } finally {
+                    endBackground(bytes);
+                }
+            });
+            return true;
+        } catch (RejectedExecutionException e) {
+            endBackground(bytes); // the broker is stopping
+            return false;
+        }
+    }
+
+    private synchronized void endBackground(long bytes) {
+        backgroundReads--;
+        memory.takeBack(bytes);
+        startWaiting(nanos.getAsLong());
     }
 
     /** Returns the memory of the blocks that are loaded or being loaded. */

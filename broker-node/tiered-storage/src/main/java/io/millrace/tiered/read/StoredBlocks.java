@@ -54,7 +54,7 @@ public record StoredBlocks(IntFunction<Repository> repositories, Supplier<@Nulla
     List<Content> readRange(List<ExtentRow> blocks) {
         PackId pack = blocks.get(0).location().pack();
         int start = blocks.get(0).location().position();
-        int length = Math.toIntExact(PackState.neededSize(blocks.get(blocks.size() - 1)) - start);
+        int length = rangeBytes(blocks);
         ByteBuffer range = ByteBuffer.wrap(repository(pack).readPack(Repositories.objectId(pack), start, length));
         List<Content> contents = new ArrayList<>();
         for (ExtentRow block : blocks) {
@@ -62,6 +62,12 @@ public record StoredBlocks(IntFunction<Repository> repositories, Supplier<@Nulla
             contents.add(new Content(bytes, ExtentReader.firstDamage(bytes, block)));
         }
         return contents;
+    }
+
+    /** Returns the size of the request of {@link #readRange}. */
+    static int rangeBytes(List<ExtentRow> blocks) {
+        return Math.toIntExact(PackState.neededSize(blocks.get(blocks.size() - 1))
+                - blocks.get(0).location().position());
     }
 
     private Content readOnce(ExtentRow block) {

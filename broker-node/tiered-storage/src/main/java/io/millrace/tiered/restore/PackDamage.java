@@ -7,7 +7,9 @@ import io.millrace.objects.format.Packs;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.tiered.gc.PackUsage;
+import io.millrace.tiered.repository.OverlappedReads;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -23,12 +25,15 @@ import java.util.stream.Collectors;
  */
 record PackDamage(String reason, IntPredicate affects) {
     /** Compares the live blocks of a pack with the checksums in its index. Blocks, and throws if the store refuses a read. */
-    static Optional<PackDamage> find(Repository repository, ObjectId pack, long size, PackUsage.Live live) {
+    static Optional<PackDamage> find(
+            Repository repository, ObjectId pack, long size, PackUsage.Live live, OverlappedReads reads) {
         try {
             List<PackIndex.Block> blocks = repository.packIndex(pack, size).getBlocksList().stream()
                     .filter(block -> live.hasBlockAt(block.getPosition()))
                     .toList();
-            Set<Integer> intact = intactPositions(repository, pack, blocks);
+            Set<Integer> intact = new HashSet<>();
+            reads.map(ranges(blocks), PackDamage::length, range -> intactPositions(repository, pack, range))
+                    .forEachRemaining(intact::addAll);
             Set<Integer> damaged = live.positions()
                     .filter(position -> !intact.contains(position))
                     .boxed()
@@ -48,21 +53,31 @@ record PackDamage(String reason, IntPredicate affects) {
     }
 
     /** Small blocks share a request. */
-    private static Set<Integer> intactPositions(Repository repository, ObjectId pack, List<PackIndex.Block> blocks) {
-        Set<Integer> intact = new HashSet<>();
-        ByteBuffer range = ByteBuffer.allocate(0);
-        int start = 0;
+    private static List<List<PackIndex.Block>> ranges(List<PackIndex.Block> blocks) {
+        List<List<PackIndex.Block>> ranges = new ArrayList<>();
+        long limit = -1;
         for (PackIndex.Block block : blocks) {
-            if (end(block) > start + range.limit()) {
-                start = block.getPosition();
-                int wanted = Math.min(PackWriter.BLOCK_BYTES, end(blocks.get(blocks.size() - 1)) - start);
-                range = ByteBuffer.wrap(repository.readPack(pack, start, Math.max(block.getLength(), wanted)));
+            if (end(block) > limit) {
+                ranges.add(new ArrayList<>());
+                limit = (long) block.getPosition() + PackWriter.BLOCK_BYTES;
             }
-            if (Packs.checksum(range.slice(block.getPosition() - start, block.getLength())) == block.getCrc32C()) {
-                intact.add(block.getPosition());
-            }
+            ranges.get(ranges.size() - 1).add(block);
         }
-        return intact;
+        return ranges;
+    }
+
+    private static List<Integer> intactPositions(Repository repository, ObjectId pack, List<PackIndex.Block> range) {
+        int start = range.get(0).getPosition();
+        ByteBuffer bytes = ByteBuffer.wrap(repository.readPack(pack, start, length(range)));
+        return range.stream()
+                .filter(block -> Packs.checksum(bytes.slice(block.getPosition() - start, block.getLength()))
+                        == block.getCrc32C())
+                .map(PackIndex.Block::getPosition)
+                .toList();
+    }
+
+    private static int length(List<PackIndex.Block> range) {
+        return end(range.get(range.size() - 1)) - range.get(0).getPosition();
     }
 
     private static int end(PackIndex.Block block) {

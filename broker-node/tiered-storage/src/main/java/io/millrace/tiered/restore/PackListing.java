@@ -7,6 +7,7 @@ import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.replication.state.snapshot.BlockEntries;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.gc.PackUsage;
+import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.PackState;
 import io.millrace.tiered.repository.Repositories;
 import java.util.ArrayList;
@@ -43,7 +44,7 @@ final class PackListing {
     }
 
     /** Reads blocks of a pack, and returns whether they are intact. Blocks. */
-    boolean read(PackId pack, PackUsage.Live blocks) {
+    boolean read(PackId pack, PackUsage.Live blocks, OverlappedReads reads) {
         long size = size(pack);
         if (size == PackState.NO_SIZE) {
             return false;
@@ -51,7 +52,7 @@ final class PackListing {
         Repository repository = point.repository(pack.repository());
         ObjectId id = Repositories.objectId(pack);
         try {
-            PackDamage.find(repository, id, size, blocks).ifPresent(found -> damage.put(pack, found));
+            PackDamage.find(repository, id, size, blocks, reads).ifPresent(found -> damage.put(pack, found));
         } catch (ObjectStoreException e) {
             if (e.kind() != ObjectStoreException.Kind.DENIED || !archived.contains(id)) {
                 throw e;

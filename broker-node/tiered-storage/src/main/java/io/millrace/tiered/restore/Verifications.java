@@ -7,6 +7,7 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
 import io.millrace.internal.v1.BackupCommand;
 import io.millrace.internal.v1.BackupRow;
 import io.millrace.internal.v1.RestoreRow;
@@ -15,6 +16,7 @@ import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.gc.PackUsage;
+import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.v1.RestoreSummary;
 import java.time.Instant;
@@ -48,6 +50,7 @@ public final class Verifications {
 
     private final MetadataShard metadata;
     private final Repositories repositories;
+    private final OverlappedReads reads;
     private final InstantSource clock;
 
     private final SingleReader running = new SingleReader();
@@ -57,9 +60,11 @@ public final class Verifications {
         void checked(long bytes, long totalBytes);
     }
 
-    public Verifications(MetadataShard metadata, Repositories repositories, InstantSource clock) {
+    public Verifications(
+            MetadataShard metadata, Repositories repositories, OverlappedReads reads, InstantSource clock) {
         this.metadata = metadata;
         this.repositories = repositories;
+        this.reads = reads;
         this.clock = clock;
     }
 
@@ -121,7 +126,7 @@ public final class Verifications {
 
     private record Result(RestoreSummary plan, PackUsage usage, Set<PackId> checked, Set<PackId> damaged) {}
 
-    private static Result read(
+    private Result read(
             RestorePoint point, List<String> warnings, Function<PackUsage, Set<PackId>> choice, Listener listener) {
         PackUsage usage = PackUsage.read(point.repository(), point.manifest(), () -> listener.checked(0, 0));
         PackListing packs = new PackListing(point);
@@ -131,7 +136,7 @@ public final class Verifications {
         long checked = 0;
         for (PackId pack : chosen) {
             PackUsage.Live blocks = Objects.requireNonNull(usage.of(pack));
-            if (!packs.read(pack, blocks)) {
+            if (!packs.read(pack, blocks, reads)) {
                 damaged.add(pack);
             }
             checked += blocks.bytes();

@@ -10,6 +10,7 @@ import io.millrace.objects.fixture.FaultyStore.Operation;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.DirectoryStore;
+import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.replication.extent.BlockPendingException;
@@ -24,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
@@ -131,6 +133,52 @@ final class RemoteReadBufferTest {
         runLoads();
 
         assertThat(loaded()).containsExactly(0, 1, 2);
+    }
+
+    @Test
+    void backgroundReadsUseHalfOfTheMemoryAndReturnIt() {
+        Iterator<ExtentRow> results = buffer.background().map(blocks, ExtentRow::length, block -> block);
+
+        assertThat(results.next()).isEqualTo(blocks.get(0));
+        assertThat(loads).hasSize(CAPACITY / 2);
+        assertThat(pending(0).waitsForMemory()).isFalse();
+
+        assertThat(results).toIterable().containsExactlyElementsOf(blocks.subList(1, 8));
+        runLoads();
+        assertThat(buffer.usedBytes()).isEqualTo(batch.remaining());
+    }
+
+    @Test
+    void backgroundJobsShareHalfOfTheThreads() {
+        for (int job = 0; job < 3; job++) {
+            buffer.background().map(blocks, block -> 1, block -> block).next();
+        }
+
+        assertThat(loads).hasSize(RemoteReadBuffer.THREADS / 2);
+    }
+
+    @Test
+    void aBackgroundJobContinuesAloneWhileAReaderWaits() {
+        fill();
+        pending(CAPACITY);
+
+        assertThat(buffer.background().map(blocks, block -> 0, block -> block))
+                .toIterable()
+                .containsExactlyElementsOf(blocks);
+        assertThat(loads).isEmpty();
+    }
+
+    @Test
+    void aBackgroundReadFailsInItsTurn() {
+        store.fail(Operation.GET, key(2));
+        Iterator<Integer> sizes =
+                buffer.background().map(List.of(0, 1, 2), number -> 1, number -> store.get(key(number), 0, 1).length);
+        assertThat(sizes.next()).isEqualTo(1);
+        runLoads();
+
+        assertThat(sizes.next()).isEqualTo(1);
+        assertThatThrownBy(sizes::next).isInstanceOf(ObjectStoreException.class);
+        assertThat(buffer.usedBytes()).isZero();
     }
 
     @Test
