@@ -11,6 +11,7 @@ import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.EpochStart;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -122,17 +123,24 @@ public final class Fetches {
         return waiting.size();
     }
 
-    /** As the other method, for a reader of committed records. */
+    /**
+     * Finds the offset of a start point, for a reader of committed records. Faults: those of {@link Partitions},
+     * OFFSET_OUT_OF_RANGE, CORRUPT.
+     */
     public FoundOffset find(Caller caller, Place place, StartPoint point) {
-        return find(caller, place, point, Isolation.COMMITTED);
+        return find(place, point, Isolation.COMMITTED, time -> place.shard().offsetAtTime(place.id(), time));
     }
 
-    /** Finds the offset of a start point. Faults: those of {@link Partitions}, OFFSET_OUT_OF_RANGE, CORRUPT. */
-    public FoundOffset find(Caller caller, Place place, StartPoint point, Isolation isolation) {
+    /** As {@code find}, but leaves the wait for the object store to {@link OffsetSearches}. */
+    public FoundOffset tryFind(Place place, StartPoint point, Isolation isolation) {
+        return find(place, point, isolation, time -> place.shard().tryOffsetAtTime(place.id(), time));
+    }
+
+    private FoundOffset find(Place place, StartPoint point, Isolation isolation, LongFunction<OffsetAtTime> search) {
         PartitionStatus status = place.status();
         if (point instanceof StartPoint.AtTime || point instanceof StartPoint.AtLargestTime) {
             long time = point instanceof StartPoint.AtTime at ? at.timestampMillis() : status.maxTimestamp();
-            OffsetAtTime found = place.shard().offsetAtTime(place.id(), time);
+            OffsetAtTime found = search.apply(time);
             long end = isolation.end(status);
             return end < status.logEnd() && found.offset() >= end
                     ? new FoundOffset(end, -1, -1, status)

@@ -3,6 +3,7 @@ package io.millrace.kafka.api;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.millrace.broker.fetch.Fetches.FoundOffset;
 import io.millrace.broker.fetch.Fetches.StartPoint;
+import io.millrace.broker.fetch.OffsetSearches;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.name.TopicName;
 import io.millrace.error.FaultException;
@@ -11,10 +12,14 @@ import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.replication.Isolation;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -47,24 +52,45 @@ record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<Lis
         boolean hasSearch = request.topics().stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .anyMatch(partition -> isSearch(partition.timestamp()));
-        return KafkaCore.run(hasSearch ? searches : core.reads(), () -> {
-            Map<String, Map<Integer, Integer>> counts = counts(request);
-            ListOffsetsResponseData response = new ListOffsetsResponseData();
-            for (ListOffsetsTopic topic : request.topics()) {
-                ListOffsetsTopicResponse found = new ListOffsetsTopicResponse().setName(topic.name());
-                Map<Integer, Integer> ofTopic = counts.getOrDefault(topic.name(), Map.of());
-                for (ListOffsetsPartition wanted : topic.partitions()) {
-                    boolean isRepeated = ofTopic.getOrDefault(wanted.partitionIndex(), 0) > 1;
-                    found.partitions()
-                            .add(
-                                    isRepeated
-                                            ? none(wanted).setErrorCode(KafkaError.INVALID_REQUEST)
-                                            : find(call, topic.name(), wanted, isolation, deadline));
-                }
-                response.topics().add(found);
+        Executor executor = hasSearch ? searches : core.reads();
+        Function<Query, ListOffsetsPartitionResponse> find = query -> query.isRepeated()
+                ? none(query.wanted()).setErrorCode(KafkaError.INVALID_REQUEST)
+                : find(call, query.topic(), query.wanted(), isolation, deadline);
+        return CompletableFuture.completedFuture(request)
+                .thenComposeAsync(
+                        all -> new OffsetSearches<>(queries(all), find, ListOffsets::failed, () -> isLate(deadline))
+                                .start(executor)
+                                .thenApply(answers -> response(all, answers.iterator())),
+                        executor);
+    }
+
+    private record Query(String topic, ListOffsetsPartition wanted, boolean isRepeated) {}
+
+    private static List<Query> queries(ListOffsetsRequestData request) {
+        Map<String, Map<Integer, Integer>> counts = counts(request);
+        List<Query> queries = new ArrayList<>();
+        for (ListOffsetsTopic topic : request.topics()) {
+            Map<Integer, Integer> ofTopic = counts.getOrDefault(topic.name(), Map.of());
+            for (ListOffsetsPartition wanted : topic.partitions()) {
+                queries.add(new Query(topic.name(), wanted, ofTopic.getOrDefault(wanted.partitionIndex(), 0) > 1));
             }
-            return response;
-        });
+        }
+        return queries;
+    }
+
+    private static ListOffsetsResponseData response(
+            ListOffsetsRequestData request, Iterator<ListOffsetsPartitionResponse> answers) {
+        ListOffsetsResponseData response = new ListOffsetsResponseData();
+        for (ListOffsetsTopic topic : request.topics()) {
+            ListOffsetsTopicResponse found = new ListOffsetsTopicResponse().setName(topic.name());
+            topic.partitions().forEach(wanted -> found.partitions().add(answers.next()));
+            response.topics().add(found);
+        }
+        return response;
+    }
+
+    private boolean isLate(long deadline) {
+        return core.nanos().getAsLong() - deadline > 0;
     }
 
     /** Returns how often the request names each partition. Kafka refuses one that is named more than once. */
@@ -104,21 +130,24 @@ record ListOffsets(KafkaCore core, Executor searches) implements Api.Handler<Lis
         if (time < LATEST_TIERED) {
             return response; // such an offset is undefined
         }
-        if (isSearch(time) && core.nanos().getAsLong() - deadline > 0) {
+        if (isSearch(time) && isLate(deadline)) {
             return response.setErrorCode(KafkaError.REQUEST_TIMED_OUT);
         }
-        try {
-            Place place = core.core().partitions().place(call.caller(), null, topic, wanted.partitionIndex());
-            FoundOffset found = core.core().fetches().find(call.caller(), place, point(time), isolation);
-            boolean isNone = isSearch(time) && found.timestampMillis() < 0;
-            return isNone
-                    ? response // not the end: Java's offsetsForTimes treats any offset as that of a record
-                    : response.setOffset(found.offset())
-                            .setTimestamp(found.timestampMillis())
-                            .setLeaderEpoch(call.version() < FIRST_WITH_EPOCHS ? KafkaCore.NONE : found.leaderEpoch());
-        } catch (FaultException e) {
-            return response.setErrorCode(ErrorTable.code(e.fault().code(), ErrorTable.Family.READ, false));
+        Place place = core.core().partitions().place(call.caller(), null, topic, wanted.partitionIndex());
+        FoundOffset found = core.core().fetches().tryFind(place, point(time), isolation);
+        boolean isNone = isSearch(time) && found.timestampMillis() < 0;
+        return isNone
+                ? response // not the end: Java's offsetsForTimes treats any offset as that of a record
+                : response.setOffset(found.offset())
+                        .setTimestamp(found.timestampMillis())
+                        .setLeaderEpoch(call.version() < FIRST_WITH_EPOCHS ? KafkaCore.NONE : found.leaderEpoch());
+    }
+
+    private static ListOffsetsPartitionResponse failed(Query query, RuntimeException failure) {
+        if (failure instanceof FaultException e) {
+            return none(query.wanted()).setErrorCode(ErrorTable.code(e.fault().code(), ErrorTable.Family.READ, false));
         }
+        throw failure;
     }
 
     private static StartPoint point(long time) {

@@ -562,8 +562,12 @@ public final class Shard implements AutoCloseable {
 
     /** Returns the first record with a timestamp ≥ the given one. Faults: UNKNOWN_PARTITION, CORRUPT. */
     public OffsetAtTime offsetAtTime(PartitionId partition, long timestampMillis) {
-        return offloaded.awaiting(
-                SEARCH_WAIT, () -> repairing(partition, () -> reader.offsetAtTime(partition, timestampMillis)));
+        return offloaded.awaiting(SEARCH_WAIT, () -> tryOffsetAtTime(partition, timestampMillis));
+    }
+
+    /** As {@link #offsetAtTime}, but fails as a read does if it needs an offloaded block that is not loaded. */
+    public OffsetAtTime tryOffsetAtTime(PartitionId partition, long timestampMillis) {
+        return repairing(partition, () -> reader.offsetAtTime(partition, timestampMillis));
     }
 
     /** Returns the result of {@link ProducerExpiry#next} for the applied state. Any thread. */

@@ -16,6 +16,7 @@ import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.ClientFetches;
 import io.millrace.broker.fetch.Fetches;
+import io.millrace.broker.fetch.OffsetSearches;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.forward.RemoteBacklogs;
 import io.millrace.broker.forward.SplitCalls;
@@ -53,7 +54,6 @@ import io.millrace.v1.SubscribeResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
@@ -271,9 +271,11 @@ public final class FetchService implements FetchServiceGrpc.AsyncService, Bindab
         Unary.answerLater(
                 responses,
                 errors,
-                () -> others == null
-                        ? CompletableFuture.completedFuture(offsetsHere(request))
-                        : RequestMemory.keptDuring(() -> others.scatter(
+                () -> RequestMemory.keptDuring(() -> others == null
+                        ? searches(request)
+                                .start(Context.current().fixedContextExecutor(blocking))
+                                .thenApply(FetchService::offsets)
+                        : others.scatter(
                                 SplitCalls.LIST_OFFSETS,
                                 request,
                                 deadlines.ofParts(SplitCalls.LIST_OFFSETS),
@@ -288,33 +290,43 @@ public final class FetchService implements FetchServiceGrpc.AsyncService, Bindab
     }
 
     private ListOffsetsResponse offsetsHere(ListOffsetsRequest request) {
-        ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
-        request.getQueriesList().forEach(query -> response.addAnswers(answer(query)));
-        return response.build();
+        return offsets(searches(request).await());
+    }
+
+    private static ListOffsetsResponse offsets(List<OffsetAnswer> answers) {
+        return ListOffsetsResponse.newBuilder().addAllAnswers(answers).build();
+    }
+
+    private OffsetSearches<OffsetQuery, OffsetAnswer> searches(ListOffsetsRequest request) {
+        Context call = Context.current();
+        long deadline = deadlines.ofPartialResult();
+        return new OffsetSearches<>(
+                request.getQueriesList(),
+                this::answer,
+                this::failed,
+                () -> call.isCancelled() || deadlines.nanos().getAsLong() - deadline > 0);
     }
 
     private OffsetAnswer answer(OffsetQuery query) {
-        String resource = Topic.resource(query.getTopic(), query.getPartition());
-        try {
-            Fetches.FoundOffset found = core.fetches()
-                    .find(
-                            Callers.current(),
-                            core.partitions().place(Callers.current(), null, query.getTopic(), query.getPartition()),
-                            StartPoints.of(query.getPoint(), new Fetches.StartPoint.AtEnd()),
-                            query.getUncommitted() ? Isolation.UNCOMMITTED : Isolation.COMMITTED);
-            return OffsetAnswer.newBuilder()
-                    .setOffset(found.offset())
-                    .setTimestampMillis(found.timestampMillis())
-                    .setLeaderEpoch(found.leaderEpoch())
-                    .setLogStart(found.status().logStart())
-                    .setLogEnd(found.status().logEnd())
-                    .build();
-        } catch (RuntimeException e) {
-            return OffsetAnswer.newBuilder()
-                    .setError(errors.detail(e, resource))
-                    .setOffset(-1)
-                    .setTimestampMillis(-1)
-                    .build();
-        }
+        Fetches.FoundOffset found = core.fetches()
+                .tryFind(
+                        core.partitions().place(Callers.current(), null, query.getTopic(), query.getPartition()),
+                        StartPoints.of(query.getPoint(), new Fetches.StartPoint.AtEnd()),
+                        query.getUncommitted() ? Isolation.UNCOMMITTED : Isolation.COMMITTED);
+        return OffsetAnswer.newBuilder()
+                .setOffset(found.offset())
+                .setTimestampMillis(found.timestampMillis())
+                .setLeaderEpoch(found.leaderEpoch())
+                .setLogStart(found.status().logStart())
+                .setLogEnd(found.status().logEnd())
+                .build();
+    }
+
+    private OffsetAnswer failed(OffsetQuery query, RuntimeException failure) {
+        return OffsetAnswer.newBuilder()
+                .setError(errors.detail(failure, Topic.resource(query.getTopic(), query.getPartition())))
+                .setOffset(-1)
+                .setTimestampMillis(-1)
+                .build();
     }
 }
