@@ -54,6 +54,9 @@ import org.jspecify.annotations.Nullable;
 public final class PeerClient implements PeerTransport, AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 8 << 20;
 
+    /** The limit of gRPC's own tuning, which begins too low for the chunks of a copy on a link with delay. */
+    private static final int FLOW_CONTROL_BYTES = 8 << 20;
+
     /** The limit for each broker. Callers that send records have reserved the memory for them. */
     private static final int MAX_PENDING_CALLS = 10_000;
     /** Timeout for another broker to make a checkpoint, or to read a segment file. */
@@ -83,7 +86,7 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
                     return peer == null ? null : peer.address();
                 },
                 tls,
-                channel -> channel.maxInboundMessageSize(MAX_MESSAGE_BYTES));
+                channel -> channel.maxInboundMessageSize(MAX_MESSAGE_BYTES).flowControlWindow(FLOW_CONTROL_BYTES));
         this.tls = tls;
         this.nanos = nanos;
     }

@@ -1,14 +1,19 @@
 package io.millrace.broker.peer;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
+import io.grpc.ClientCall;
 import io.grpc.Context;
+import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
+import io.millrace.broker.forward.UnaryCall;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.BeginCheckpointRequest;
 import io.millrace.internal.v1.BeginCheckpointResponse;
 import io.millrace.internal.v1.ChecksumsOfCheckpointRequest;
 import io.millrace.internal.v1.ChecksumsOfCheckpointResponse;
 import io.millrace.internal.v1.EndCheckpointRequest;
+import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.PeerServiceGrpc.PeerServiceBlockingStub;
 import io.millrace.internal.v1.ReadCheckpointRequest;
 import io.millrace.internal.v1.ReadCheckpointResponse;
@@ -20,8 +25,11 @@ import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.ratis.server.RaftServerConfigKeys.Read;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +40,12 @@ import org.slf4j.LoggerFactory;
 public record RemoteCheckpoint(int broker, int shard, Calls calls, ByteString id, CheckpointManifest manifest)
         implements CheckpointSource, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteCheckpoint.class);
+
+    /** The responses in flight have this fraction of the heap. A broker copies one shard at a time. */
+    private static final int HEAP_PART = 32;
+
+    /** Limits what a copy takes from the memory of its source. */
+    private static final int MAX_WINDOW = 4;
 
     static RemoteCheckpoint open(int broker, int shard, Calls calls) throws IOException {
         BeginCheckpointResponse begun = call(
@@ -55,6 +69,12 @@ public record RemoteCheckpoint(int broker, int shard, Calls calls, ByteString id
      * @param stubs each with its own deadline
      */
     record Calls(Context context, Supplier<PeerServiceBlockingStub> stubs) {
+        <Q, A> ClientCall<Q, A> create(MethodDescriptor<Q, A> method) {
+            PeerServiceBlockingStub stub = stubs.get();
+            return stub.getChannel()
+                    .newCall(method, stub.getCallOptions().withExecutor(MoreExecutors.directExecutor()));
+        }
+
         <A> A make(Function<PeerServiceBlockingStub, A> call) {
             Context before = context.attach();
             try {
@@ -69,11 +89,14 @@ public record RemoteCheckpoint(int broker, int shard, Calls calls, ByteString id
         try {
             return calls.make(call);
         } catch (StatusRuntimeException e) {
-            FaultException fault = PeerErrors.fault(broker, e);
-            throw new IOException("broker " + broker + ": " + fault.fault().message(), fault);
+            throw failed(broker, PeerErrors.fault(broker, e));
         } catch (FaultException e) {
-            throw new IOException("broker " + broker + ": " + e.fault().message(), e);
+            throw failed(broker, e);
         }
+    }
+
+    private static IOException failed(int broker, FaultException cause) {
+        return new IOException("broker " + broker + ": " + cause.fault().message(), cause);
     }
 
     @Override
@@ -91,17 +114,45 @@ public record RemoteCheckpoint(int broker, int shard, Calls calls, ByteString id
     }
 
     @Override
-    public void read(CheckpointFile file, long offset, ByteBuffer target) throws IOException {
-        ReadCheckpointResponse response = call(
-                broker,
-                calls,
-                stub -> stub.readCheckpoint(ReadCheckpointRequest.newBuilder()
+    public int window() {
+        long chunks = Runtime.getRuntime().maxMemory() / HEAP_PART / CheckpointFile.CHUNK_BYTES;
+        return (int) Math.max(1, Math.min(MAX_WINDOW, chunks));
+    }
+
+    @Override
+    public Read request(CheckpointFile file, long offset, int length) {
+        CompletableFuture<ReadCheckpointResponse> response = UnaryCall.start(
+                calls.context(),
+                () -> calls.create(PeerServiceGrpc.getReadCheckpointMethod()),
+                ReadCheckpointRequest.newBuilder()
                         .setShard(shard)
                         .setId(id)
                         .setFile(file.name())
                         .setOffset(offset)
-                        .setLength(target.remaining())
-                        .build()));
+                        .setLength(length)
+                        .build(),
+                failure -> PeerErrors.fault(broker, failure));
+        return new Read() {
+            @Override
+            public void into(ByteBuffer target) throws IOException {
+                try {
+                    copy(response.join(), target); // the call has a deadline
+                } catch (CompletionException e) {
+                    if (e.getCause() instanceof FaultException fault) {
+                        throw failed(broker, fault);
+                    }
+                    throw e;
+                }
+            }
+
+            @Override
+            public boolean hasArrived() {
+                return response.isDone();
+            }
+        };
+    }
+
+    private void copy(ReadCheckpointResponse response, ByteBuffer target) throws IOException {
         checkOpen(response.getOver());
         if (response.getData().size() > target.remaining()) {
             throw new IOException("broker " + broker + " returned "

@@ -9,11 +9,13 @@ import io.millrace.storage.file.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,7 +27,8 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>Begin: record which checkpoint is copied.
  *   <li>For each file, request the checksums of its chunks.
- *   <li>Keep each chunk that is already stored here with the right checksum; read the others from the source.
+ *   <li>Keep each chunk that is already stored here with the right checksum; read the others from the source,
+ *       several at a time.
  *   <li>Force the file.
  *   <li>After the last file, force the directories.
  *   <li>Write a completion mark and force it.
@@ -37,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * the immutable files that it has verified, so its duration depends on what was written since, not on the shard's size.
  *
  * <p>One thread at a time calls {@link #run} and {@link #discard}; this thread must not be interrupted. Any thread may
- * read the metrics. Memory: one chunk.
+ * read the metrics. Memory: one chunk, and the {@link CheckpointSource#window} of the source.
  */
 public final class CheckpointDownload {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointDownload.class);
@@ -182,6 +185,7 @@ public final class CheckpointDownload {
     private boolean copy(CheckpointSource source, CheckpointFile file, int[] checksums, boolean isHere)
             throws IOException {
         Verified earlier = verified.remove(file.name());
+        Queue<Requested> inFlight = new ArrayDeque<>();
         try (IncomingFile target = IncomingFile.open(fileOps, incoming.path(file), file, isHere, buffer)) {
             for (int chunk = 0; chunk < checksums.length; chunk++) {
                 if (earlier != null && earlier.has(file, chunk, checksums[chunk])) {
@@ -191,27 +195,50 @@ public final class CheckpointDownload {
                 if (!pace.take(file.chunkBytes(chunk))) {
                     return false;
                 }
-                if (!target.has(chunk, checksums[chunk])) {
-                    read(source, file, chunk, checksums[chunk], target.room(chunk));
-                    target.write(chunk);
+                if (target.has(chunk, checksums[chunk])) {
+                    count(file.chunkBytes(chunk));
+                } else {
+                    inFlight.add(new Requested(chunk, checksums[chunk], request(source, file, chunk)));
                 }
-                count(file.chunkBytes(chunk));
+                while (!inFlight.isEmpty()
+                        && (inFlight.size() >= source.window()
+                                || inFlight.element().read().hasArrived())) {
+                    store(source, file, inFlight.remove(), target);
+                }
+            }
+            while (!inFlight.isEmpty()) {
+                store(source, file, inFlight.remove(), target);
             }
             target.finish();
         }
         return true;
     }
 
-    private void read(CheckpointSource source, CheckpointFile file, int chunk, int checksum, ByteBuffer room)
+    private record Requested(int chunk, int checksum, CheckpointSource.Read read) {}
+
+    private static CheckpointSource.Read request(CheckpointSource source, CheckpointFile file, int chunk) {
+        return source.request(file, CheckpointFile.chunkStart(chunk), file.chunkBytes(chunk));
+    }
+
+    private void store(CheckpointSource source, CheckpointFile file, Requested requested, IncomingFile target)
             throws IOException {
+        receive(source, file, requested, target.room(requested.chunk()));
+        target.write(requested.chunk());
+        count(file.chunkBytes(requested.chunk()));
+    }
+
+    private void receive(CheckpointSource source, CheckpointFile file, Requested requested, ByteBuffer room)
+            throws IOException {
+        int chunk = requested.chunk();
         for (int attempt = 1; ; attempt++) {
             ByteBuffer bytes = room.duplicate();
-            source.read(file, CheckpointFile.chunkStart(chunk), bytes);
+            CheckpointSource.Read read = attempt == 1 ? requested.read() : request(source, file, chunk);
+            read.into(bytes);
             if (bytes.hasRemaining()) {
                 throw new IOException("chunk " + chunk + " of " + file + " is incomplete: the last " + bytes.remaining()
                         + " bytes are missing");
             }
-            if (Checksums.crc32c(room) == checksum) {
+            if (Checksums.crc32c(room) == requested.checksum()) {
                 countRead(room.remaining());
                 return;
             }

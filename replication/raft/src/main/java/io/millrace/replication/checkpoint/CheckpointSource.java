@@ -20,9 +20,20 @@ public interface CheckpointSource {
      */
     int[] checksums(CheckpointFile file) throws IOException;
 
-    /**
-     * Fills {@code target} from its position to its limit with the bytes of a file, starting at {@code offset}. All of
-     * them are in one chunk.
-     */
-    void read(CheckpointFile file, long offset, ByteBuffer target) throws IOException;
+    /** Returns how many reads may be in flight, at least 1. The source has the memory for their responses. */
+    int window();
+
+    /** Requests bytes of a file, which are all in one chunk. Does not wait for them. */
+    Read request(CheckpointFile file, long offset, int length);
+
+    /** A read in flight. It may be abandoned. */
+    interface Read {
+        /** Waits for the bytes, and puts them into {@code target}, which has room for the requested length. */
+        void into(ByteBuffer target) throws IOException;
+
+        /** Returns whether the response is known to have arrived. */
+        default boolean hasArrived() {
+            return false;
+        }
+    }
 }

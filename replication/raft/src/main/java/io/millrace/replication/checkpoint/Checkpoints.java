@@ -171,7 +171,7 @@ public final class Checkpoints {
         return reading(id, () -> used.checksums(file));
     }
 
-    /** Reads any range of a file, like {@link CheckpointSource#read}. Throws the same as {@link #checksums}. */
+    /** Reads any range of a file, like {@link CheckpointSource#request}. Throws the same as {@link #checksums}. */
     public void read(UUID id, String file, long offset, ByteBuffer target) {
         OpenCheckpoint used = use(id);
         var unused = reading(id, () -> {

@@ -65,6 +65,17 @@ class CheckpointDownloadTest {
         assertThat(source.bytesRead).as("nothing is read twice").isEqualTo(total());
     }
 
+    @Test
+    void keepsTheWindowOfTheSourceInFlight() throws Exception {
+        source.files.clear();
+        source.put("log/0000000000.seg", 4 * CheckpointFile.CHUNK_BYTES + 1, new SplittableRandom(1));
+
+        assertThat(download().run(source)).isTrue();
+
+        assertThat(source.inFlight).containsExactly(3, 3, 3, 2, 1);
+        assertComplete();
+    }
+
     /** The other side goes away at each call, and comes back. */
     @Test
     void goesOnWhereTheOtherSideWentAway() throws Exception {

@@ -4,6 +4,7 @@ import io.millrace.storage.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.UUID;
+import org.apache.ratis.server.RaftServerConfigKeys.Read;
 
 /** A checkpoint of another replica in the same process. */
 public final class LeasedSource implements CheckpointSource, AutoCloseable {
@@ -33,6 +34,15 @@ public final class LeasedSource implements CheckpointSource, AutoCloseable {
     }
 
     @Override
+    public int window() {
+        return 2;
+    }
+
+    @Override
+    public Read request(CheckpointFile file, long offset, int length) {
+        return target -> read(file, offset, target);
+    }
+
     public void read(CheckpointFile file, long offset, ByteBuffer target) throws IOException {
         try {
             checkpoints.read(id, file.name(), offset, target);

@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.apache.ratis.server.RaftServerConfigKeys.Read;
 
 /** A checkpoint in memory, and a way to it that a test disturbs. */
 final class MemorySource implements CheckpointSource {
@@ -30,6 +31,11 @@ final class MemorySource implements CheckpointSource {
 
     int calls;
     long bytesRead;
+
+    /** The number of reads in flight whenever one was awaited. */
+    final List<Integer> inFlight = new ArrayList<>();
+
+    private int requests;
 
     /** Files of such sizes that chunks are whole, broken, missing and one byte long. */
     static MemorySource random(long seed) {
@@ -82,7 +88,20 @@ final class MemorySource implements CheckpointSource {
     }
 
     @Override
-    public void read(CheckpointFile file, long offset, ByteBuffer target) throws IOException {
+    public int window() {
+        return 3;
+    }
+
+    @Override
+    public Read request(CheckpointFile file, long offset, int length) {
+        requests++;
+        return target -> {
+            inFlight.add(requests - inFlight.size());
+            read(file, offset, target);
+        };
+    }
+
+    private void read(CheckpointFile file, long offset, ByteBuffer target) throws IOException {
         call();
         int start = target.position();
         bytesRead += target.remaining();
