@@ -38,15 +38,6 @@ import org.slf4j.LoggerFactory;
 final class FollowerAppender extends LogAppenderBase {
     private static final Logger log = LoggerFactory.getLogger(FollowerAppender.class);
 
-    /** Maximum number of unacknowledged requests with entries. */
-    private static final int WINDOW = 8;
-
-    /**
-     * No more entries are sent while requests of this size are unacknowledged. The heartbeats and votes of all shards
-     * share the connection, and must not wait long behind attached payloads.
-     */
-    static final int WINDOW_BYTES = 512 << 10;
-
     /** Maximum time before a follower is notified that its entries are committed. */
     private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -56,12 +47,12 @@ final class FollowerAppender extends LogAppenderBase {
     private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
 
     /** A sequence of pipelined requests, from the assumed end of the follower's log. */
-    private static final class Flight {
+    private final class Flight {
         /** The first index that the follower did not have. */
         private final long start;
 
-        private final AtomicInteger unanswered = new AtomicInteger();
-        private final AtomicInteger unansweredBytes = new AtomicInteger();
+        private final AppendWindow window =
+                new AppendWindow(() -> machine.data().maxAttachedBytes());
         private final AtomicInteger heartbeats = new AtomicInteger();
         private final AtomicReference<@Nullable Trouble> trouble = new AtomicReference<>();
         private volatile boolean isConfirmed;
@@ -77,7 +68,7 @@ final class FollowerAppender extends LogAppenderBase {
          * one request.
          */
         private boolean isFull() {
-            return unanswered.get() >= (isConfirmed ? WINDOW : 1) || unansweredBytes.get() >= WINDOW_BYTES;
+            return isConfirmed ? window.isFull() : !window.isEmpty();
         }
     }
 
@@ -140,7 +131,7 @@ final class FollowerAppender extends LogAppenderBase {
 
     @Override
     public boolean hasPendingDataRequests() {
-        return flight.unanswered.get() > 0;
+        return !flight.window.isEmpty();
     }
 
     /**
@@ -299,15 +290,14 @@ final class FollowerAppender extends LogAppenderBase {
         if (headers == null) {
             return false;
         }
-        AppendEntriesRequestProto request =
-                machine.data().withPayloads(headers, WINDOW_BYTES - current.unansweredBytes.get());
+        AppendEntriesRequestProto request = machine.data().withPayloads(headers, current.window.roomBytes());
         callId = id;
         List<LogEntryProto> entries = request.getEntriesList();
-        AtomicInteger unanswered = entries.isEmpty() ? current.heartbeats : current.unanswered;
-        unanswered.incrementAndGet();
-        int bytes = entries.isEmpty() ? 0 : request.getSerializedSize();
-        current.unansweredBytes.addAndGet(bytes);
-        if (!entries.isEmpty()) {
+        AppendWindow.Sent counted =
+                entries.isEmpty() ? null : current.window.add(request.getSerializedSize(), nanos.getAsLong());
+        if (counted == null) {
+            current.heartbeats.incrementAndGet();
+        } else {
             isBehind = false; // the request has the commit index
             getFollower().increaseNextIndex(entries.get(entries.size() - 1).getIndex() + 1);
         }
@@ -316,8 +306,11 @@ final class FollowerAppender extends LogAppenderBase {
         long first = entries.isEmpty() ? -1 : entries.get(0).getIndex();
         Timestamp sent = Timestamp.currentTime();
         var unused = calls.append(request, Thread.currentThread() == thread).whenComplete((reply, failure) -> {
-            current.unansweredBytes.addAndGet(-bytes);
-            unanswered.decrementAndGet();
+            if (counted == null) {
+                current.heartbeats.decrementAndGet();
+            } else {
+                current.window.remove(counted, nanos.getAsLong());
+            }
             if (reply != null) {
                 getFollower().updateLastRespondedAppendEntriesSendTime(sent);
                 getFollower().updateLastRpcResponseTime();

@@ -97,6 +97,11 @@ record ShardDataApi(
                 payloads, entry.getTerm(), entry.getIndex(), envelope.payloadLength(), envelope.payloadCrc());
     }
 
+    /** Returns the memory for the attached payloads in flight to a follower, which keeps them on its heap. */
+    long maxAttachedBytes() {
+        return exchange == null ? 0 : exchange.shardBytes() / 8;
+    }
+
     boolean canPushTo(int broker) {
         return exchange != null && exchange.isConnected(broker);
     }
