@@ -37,6 +37,10 @@ data-directory: /var/lib/millrace
 # Rack or availability zone of this broker.
 #cluster.rack:
 
+# Comma-separated list of the racks whose brokers should lead the shards. Other brokers lead only while these
+# cannot. If empty, all brokers lead. Use the same value on all brokers.
+#cluster.leader-racks:
+
 # Comma-separated list of seed brokers, as host:port. Use each broker's cluster.port. To create a cluster,
 # list all 1, 3 or 5 initial brokers, and use the same list on each. To join an existing cluster, list some of
 # its running brokers. If empty, the broker is standalone.

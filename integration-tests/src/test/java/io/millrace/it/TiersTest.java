@@ -40,8 +40,8 @@ final class TiersTest {
             "needs other settings",
             """
             BackupClusterTest BoundWorkerMoveTest ClientListTest ClusterConsumersTest FollowerReadsTest
-            ForwardedWorkTest ForwardingTest InterruptedRestoreTest KafkaToolsIT LinkControlTest MovingCluster
-            OffloadedClusterIT QuotasIT RecallTest RestorePointsIT
+            ForwardedWorkTest ForwardingTest InterruptedRestoreTest KafkaToolsIT LeaderRacksClusterTest
+            LinkControlTest MovingCluster OffloadedClusterIT QuotasIT RecallTest RestorePointsIT
             """,
             "needs TLS or logins",
             """

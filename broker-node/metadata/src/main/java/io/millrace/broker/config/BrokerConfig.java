@@ -247,8 +247,9 @@ public record BrokerConfig(
     }
 
     /** @param id null: the id in the data directory, or a new one */
-    public record Cluster(@Nullable UUID id, int brokerId, String rack) {
+    public record Cluster(@Nullable UUID id, int brokerId, String rack, List<String> leaderRacks) {
         public Cluster {
+            leaderRacks = List.copyOf(leaderRacks);
             Settings.BROKER_ID.check(brokerId);
         }
     }

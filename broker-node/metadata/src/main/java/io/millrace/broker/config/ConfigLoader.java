@@ -177,7 +177,8 @@ public final class ConfigLoader {
                         list(Settings.CONSOLE_HOSTS),
                         list(Settings.SCHEMA_REGISTRY_ALLOWED_HOSTS)),
                 value(Settings.HTTP_PORT),
-                new BrokerConfig.Cluster(clusterId(), value(Settings.BROKER_ID), value(Settings.RACK)),
+                new BrokerConfig.Cluster(
+                        clusterId(), value(Settings.BROKER_ID), value(Settings.RACK), list(Settings.LEADER_RACKS)),
                 peers(),
                 new BrokerConfig.Copies(
                         value(Settings.MAX_REPLICA_LAG),

@@ -54,6 +54,11 @@ public final class Settings {
             "cluster.broker-id", 1, Integer.MAX_VALUE, "1", "ID of this broker, unique within its cluster.");
     public static final Setting<String> RACK =
             Setting.text("cluster.rack", "", "Rack or availability zone of this broker.");
+    public static final Setting<String> LEADER_RACKS = Setting.text(
+            "cluster.leader-racks",
+            "",
+            "Comma-separated list of the racks whose brokers should lead the shards. Other brokers lead only while these cannot."
+                    + " If empty, all brokers lead. Use the same value on all brokers.");
     public static final Setting<String> SEEDS = Setting.text(
             "cluster.seeds",
             "",
@@ -645,6 +650,7 @@ public final class Settings {
             CLUSTER_ID,
             BROKER_ID,
             RACK,
+            LEADER_RACKS,
             SEEDS,
             CONTACTS,
             JOIN_ONLY,

@@ -31,7 +31,7 @@ final class ConfigLoaderTest {
                         Path.of("/data"),
                         new BrokerConfig.Listen("127.0.0.1", 7070, "", 0, List.of(), List.of()),
                         7071,
-                        new BrokerConfig.Cluster(null, 1, ""),
+                        new BrokerConfig.Cluster(null, 1, "", List.of()),
                         new BrokerConfig.Peers(
                                 List.of(), List.of(), false, Duration.ofSeconds(3), "127.0.0.1", "", 7072, 7073, 7074),
                         new BrokerConfig.Copies(

@@ -18,6 +18,7 @@ import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.periodic.TaskFailures;
+import io.millrace.broker.placement.LeaderRacks;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.verify.ReplicaCheck;
 import io.millrace.error.Fault;
@@ -84,6 +85,7 @@ public final class ActiveMember implements AutoCloseable {
             ReplicaCopies copies,
             MetadataView view,
             MetadataLeadership leadership,
+            LeaderRacks leaderRacks,
             TaskFailures failedSteps,
             QueueDispatch queues,
             Router router,
@@ -102,7 +104,7 @@ public final class ActiveMember implements AutoCloseable {
         this.follower = new MetadataFollower(
                 membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaImage);
         this.catchUp = new CatchUp(own, self);
-        this.balance = new LeaderBalance(self, own, transfers, view::image, this::status, nanos);
+        this.balance = new LeaderBalance(self, own, transfers, leaderRacks, view::image, this::status, nanos);
         this.raftAddresses = new RaftAddressUpdate(membership, own, router);
         this.search = new LeaderSearch(
                 self,

@@ -4,6 +4,7 @@ import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.ops.BrokerStatus;
+import io.millrace.broker.placement.LeaderRacks;
 import io.millrace.common.Futures;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Leadership;
@@ -52,6 +53,7 @@ final class LeaderBalance {
     private final OpenShards shards;
     private final OwnReplicas own;
     private final LeaderTransfers transfers;
+    private final LeaderRacks racks;
     private final Supplier<ClusterImage> image;
     private final IntFunction<Optional<BrokerStatus>> statuses;
     private final LongSupplier nanos;
@@ -63,6 +65,7 @@ final class LeaderBalance {
             int self,
             OwnReplicas own,
             LeaderTransfers transfers,
+            LeaderRacks racks,
             Supplier<ClusterImage> image,
             IntFunction<Optional<BrokerStatus>> statuses,
             LongSupplier nanos) {
@@ -70,26 +73,34 @@ final class LeaderBalance {
         this.shards = own.shards();
         this.own = own;
         this.transfers = transfers;
+        this.racks = racks;
         this.image = image;
         this.statuses = statuses;
         this.nanos = nanos;
         this.startNanos = nanos.getAsLong();
     }
 
-    /** Transfers at most one shard to its preferred leader. */
+    /** Transfers at most one shard, to a broker that {@link LeaderRacks} prefers to this one. */
     void look() {
         long now = nanos.getAsLong();
         IntFunction<Optional<BrokerStatus>> others = askedOnce();
-        for (ShardEntry shard : image.get().shards().values()) {
+        ClusterImage current = image.get();
+        Map<Integer, List<Integer>> candidates = racks.candidates(current);
+        for (ShardEntry shard : current.shards().values()) {
             if (!own.leads(shard.id())) {
                 since.remove(shard.id());
                 continue;
             }
             long led = since.computeIfAbsent(shard.id(), id -> now);
             long quiet = led - startNanos < START_NANOS ? QUIET_AT_START_NANOS : QUIET_NANOS;
-            int preferred = shard.replicas().isEmpty() ? self : shard.replicas().get(0);
-            if (preferred != self && now - led >= quiet && own.disk().stallMillis() < DiskStalls.SLOW_MILLIS) {
-                Optional<RaftVoter> target = successors(shard.id(), others).flatMap(all -> all.preferred(preferred));
+            List<Integer> preferred = candidates.getOrDefault(shard.id(), List.of()).stream()
+                    .takeWhile(broker -> broker != self)
+                    .toList();
+            if (!preferred.isEmpty() && now - led >= quiet && own.disk().stallMillis() < DiskStalls.SLOW_MILLIS) {
+                Optional<RaftVoter> target = successors(shard.id(), others)
+                        .flatMap(all -> preferred.stream()
+                                .flatMap(broker -> all.preferred(broker).stream())
+                                .findFirst());
                 if (target.isPresent()) {
                     since.put(shard.id(), now);
                     var unused =

@@ -27,6 +27,7 @@ import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.periodic.PeriodicTasks;
+import io.millrace.broker.placement.LeaderRacks;
 import io.millrace.broker.repair.OtherReplicas;
 import io.millrace.broker.verify.ReplicaCheck;
 import io.millrace.broker.verify.Verification;
@@ -233,6 +234,7 @@ final class ClusterMember implements ClusterRole {
                         copies,
                         host.view(),
                         metadataLeadership(),
+                        new LeaderRacks(host.config().cluster().leaderRacks()),
                         host.scheduler().failures("placement"),
                         core.queues().dispatch(),
                         router,
