@@ -20,6 +20,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
@@ -139,7 +140,7 @@ class ConsumerModelTest {
                 case 12 -> fence();
                 case 13 -> cluster.state.coordinator.move(random.nextInt(1, 3));
                 case 14, 15 -> seek(member, partition);
-                case 16, 17 -> seekBeyondTheEndAndBack(member, partition);
+                case 16, 17 -> seekBeyondTheEnd(awaitOwner(partition), partition);
                 case 18, 19 -> commit(member);
                 case 20 -> member.failures = random.nextInt(1, 4);
                 default -> poll(member, random.nextInt(3) > 0);
@@ -224,6 +225,25 @@ class ConsumerModelTest {
             return member.consumer.assignment().contains(FakeCluster.partition(partition));
         }
 
+        /** Without such waits, a busy machine would run most steps before any member has a partition. */
+        private Member awaitOwner(int partition) {
+            pollUntil(() -> members.stream().anyMatch(member -> owns(member, partition)));
+            return members.stream()
+                    .filter(member -> owns(member, partition))
+                    .findFirst()
+                    .orElseThrow();
+        }
+
+        private void pollUntil(BooleanSupplier isDone) {
+            await().atMost(Duration.ofSeconds(30))
+                    .pollInterval(Duration.ofNanos(1))
+                    .pollInSameThread()
+                    .until(() -> {
+                        members.forEach(member -> poll(member, true));
+                        return isDone.getAsBoolean();
+                    });
+        }
+
         private void seek(Member member, int partition) {
             if (owns(member, partition)) {
                 seek(member, FakeCluster.partition(partition), random.nextLong(cluster.logEnd(partition) + 1));
@@ -238,10 +258,7 @@ class ConsumerModelTest {
         }
 
         /** The log may grow beyond the wrong offset later, so it must never be committed. */
-        private void seekBeyondTheEndAndBack(Member member, int number) {
-            if (!owns(member, number)) {
-                return;
-            }
+        private void seekBeyondTheEnd(Member member, int number) {
             TopicPartition partition = FakeCluster.partition(number);
             Place before = places(member).get(partition);
             long wrong = cluster.logEnd(number) + random.nextInt(1, 5);
@@ -255,8 +272,7 @@ class ConsumerModelTest {
                             .equals(places(member).get(partition))) {
                 member.consumer.seek(partition, before.position());
             }
-            // A commit of the wrong offset would succeed now. A paused consumer does not learn that it has become
-            // valid.
+            // The wrong offset now becomes valid, which a paused consumer does not learn.
             if (!seeksBack) {
                 member.consumer.pause(member.consumer.assignment());
             }
@@ -333,13 +349,7 @@ class ConsumerModelTest {
 
         /** Reads to the end, and checks what the members commit by themselves. */
         void finish() {
-            await().atMost(Duration.ofSeconds(30))
-                    .pollInterval(Duration.ofNanos(1))
-                    .pollInSameThread()
-                    .until(() -> {
-                        members.forEach(member -> poll(member, true));
-                        return IntStream.range(0, cluster.partitions()).allMatch(this::isRead);
-                    });
+            pollUntil(() -> IntStream.range(0, cluster.partitions()).allMatch(this::isRead));
             members.forEach(member -> poll(member, true));
             members.forEach(Run::close);
             assertThat(violations).isEmpty();
