@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
  * @param queueRequests maximum number of requests that wait for a proposal; beyond it, requests are refused as
  *     OVERLOADED
  * @param paceNanos minimum distance between small entries under load, during which they grow
- * @param paceBytes a smaller entry is small: it waits while another is in flight. A larger one never waits
+ * @param paceBytes a smaller entry is small: it waits while another is in flight, unless it is large enough to overlap with it on idle CPUs. A larger one never waits
  * @param watchers maximum number of watches on all partitions together
  * @param areCpusBusy whether {@code paceNanos} applies at the moment; must not block
  */

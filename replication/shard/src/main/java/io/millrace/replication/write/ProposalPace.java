@@ -25,6 +25,8 @@ final class ProposalPace {
     /** An entry with a payload of this size is a burst. */
     static final int BURST_BYTES = 32 << 10;
 
+    static final int OVERLAPPING_BYTES = 512 << 10;
+
     private final long minNanos;
     private final BooleanSupplier areCpusBusy;
     private long entryNanos; // moving average of the duration of an entry
@@ -60,6 +62,14 @@ final class ProposalPace {
     /** Returns the size of the queue that ends a wait early; {@link Long#MAX_VALUE}: no burst is expected. */
     long expectedBytes() {
         return expectedBytes;
+    }
+
+    /**
+     * Returns the size of the queue that need not wait for the entries in flight. Smaller entries overlap a client's requests
+     * with the disk and the network, but cost more CPU time.
+     */
+    long overlappingBytes() {
+        return areCpusBusy.getAsBoolean() ? Long.MAX_VALUE : OVERLAPPING_BYTES;
     }
 
     /** Notes that nothing is in flight, and nothing waits. That ends the load, unless a burst is expected. */

@@ -315,7 +315,9 @@ public final class ShardWriter {
      * ones. Returns whether it has waited.
      */
     private boolean awaitMore() throws InterruptedException {
-        long enough = inFlight.isEmpty() ? Math.min(config.paceBytes(), pace.expectedBytes()) : config.paceBytes();
+        long enough = inFlight.isEmpty()
+                ? Math.min(config.paceBytes(), pace.expectedBytes())
+                : Math.min(config.paceBytes(), pace.overlappingBytes());
         if (queue.bytes() >= enough) {
             return false;
         }

@@ -98,4 +98,11 @@ class ProposalPaceTest {
         none.proposed(5);
         assertThat(none.leftNanos(5)).isZero();
     }
+
+    @Test
+    void entriesOverlapOnlyWithSpareCpuTime() {
+        assertThat(pace.overlappingBytes()).isEqualTo(Long.MAX_VALUE);
+        areCpusBusy = false;
+        assertThat(pace.overlappingBytes()).isEqualTo(512 << 10);
+    }
 }
