@@ -50,6 +50,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--flights", type=Path, default=BENCHMARKS.parent / "deploy/demo/flights-200k.ndjson.gz", metavar="FILE", help="gzipped flight events (default: those of the demo)")
     parser.add_argument("--filler", type=count, default=300, metavar="MB", help="written to each shard of Millrace after the topics, to displace them from its memory (default: %(default)s)")
     parser.add_argument("--network-delay", type=positive, metavar="MS", help="add this time to each round trip between the load generator and a broker")
+    parser.add_argument("--between-brokers", action="store_true", help="also add the network delay to each round trip between the brokers of Millrace or Kafka")
     parser.add_argument("--profile", type=Path, metavar="FOLDER", help="write a CPU profile of Millrace's brokers for each workload, as text; needs perf")
     if parser.parse_args().quick:
         parser.set_defaults(only=[row.group for row in SMALL_WRITES], setups=["cluster"], alone=True, seconds=1, warm_up=QUICK_WARM_UP_SECONDS)
@@ -59,6 +60,8 @@ def parse_options() -> argparse.Namespace:
         parser.error(f"--flights: {options.flights} is not a file")
     if options.profile and not shutil.which("perf"):
         parser.error("--profile needs the program perf")
+    if options.between_brokers and not options.network_delay:
+        parser.error("--between-brokers needs --network-delay")
     if len(options.build) > MAX_BUILDS:
         parser.error(f"--build is allowed at most {MAX_BUILDS} times")
     if not any(selected_rows(SETUPS[name], options) for name in options.setups):
@@ -112,6 +115,9 @@ def main() -> None:
         print(f"Each fsync takes {options.fsync_delay:g} ms longer.")
     if network:
         print(f"Each round trip of the load generator takes {options.network_delay:g} ms longer.")
+    if options.between_brokers:
+        print("So does each round trip between brokers.")
+        preload = f"{preload} {network['LD_PRELOAD']}".strip()
     summary, notes = Summary(options.minutes), Notes()
     try:
         with closing(Generator(["-XX:TieredStopAtLevel=1"] if options.quick else [], network)) as generator:

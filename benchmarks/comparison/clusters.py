@@ -51,7 +51,7 @@ class Cluster:
     brokers: int = 3
     has_tls: bool = False
     preload: str = ""
-    """A library for LD_PRELOAD."""
+    """The libraries for LD_PRELOAD, separated by spaces."""
     number: int = 0
     """Above 0 for the other builds of Millrace, which have their own ports and folders."""
 
@@ -91,7 +91,7 @@ class Cluster:
     def running(self) -> Iterator[None]:
         try:
             self._script("up.sh")
-            if self.preload and any(self.preload not in Path(f"/proc/{pid}/maps").read_text() for pid in self.pids()):
+            if any(library not in Path(f"/proc/{pid}/maps").read_text() for library in self.preload.split() for pid in self.pids()):
                 raise SystemExit(f"The brokers of {self.title} did not load {self.preload}.")
             yield
         finally:

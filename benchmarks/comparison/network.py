@@ -1,4 +1,4 @@
-"""Delays the requests of the load generator, in a relay for each port of the brokers. Needs no privileges."""
+"""Delays the requests of the load generator or of the brokers, in a relay for each port of the brokers. Needs no privileges."""
 
 import socket
 import threading
@@ -10,13 +10,15 @@ from queue import Queue
 from .clusters import PORTS, preload_library
 
 PORT_SHIFT = 10_000
+# The first ports on which only brokers connect: Millrace's cluster, Raft and payload ports, and Kafka's controller port.
+PEER_PORTS = (17271, 17371, 17471, 19192)
 CHUNK_BYTES = 256 << 10
 MAX_CHUNKS = 1024
 
 
 def delay_network(millis: float, builds: int) -> dict[str, str]:
     """Starts the relays, which end with this process. Returns the environment of a client that uses them."""
-    for port in (first + 10 * build + broker for first in PORTS.values() for build in range(builds) for broker in range(3)):
+    for port in (first + 10 * build + broker for first in (*PORTS.values(), *PEER_PORTS) for build in range(builds) for broker in range(3)):
         _spawn(_accept, socket.create_server(("127.0.0.1", port + PORT_SHIFT)), port, millis / 1000)
     return {"LD_PRELOAD": preload_library("redirect", f"PORT_SHIFT={PORT_SHIFT}")}
 

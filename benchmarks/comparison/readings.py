@@ -25,7 +25,7 @@ class Readings:
         self.written: dict[tuple[Cluster, History], Figures] = {}
 
     def write(self, cluster: Cluster, history: History) -> None:
-        shape = {"partitions": history.partitions, "megabytes": history.megabytes, "run": history.run_length, "flush": history.records_per_flush}
+        shape = {"partitions": history.partitions, "megabytes": history.megabytes, "run": history.run_length, "flush": history.records_per_flush, "copies": history.copies}
         command = "write-random" if history.megabytes else "write-flights"
         self.written[cluster, history] = self.generator.on_cluster(cluster, history.writer, command, topic=history.topic, file=self.flights, **shape)
 
@@ -56,6 +56,8 @@ class Readings:
                 return self.generator.on_cluster(turn.cluster, turn.client, "tail", topic=self.generator.own_topic("tail"), partitions=6, millis=millis, **source)
             case "kcat":
                 return _kcat(turn.cluster, history, int(str(source["count"])))
+            case "fresh":
+                return self._fresh(turn, history)
             case "memory":
                 return self._memory(turn, history)
         deadline = time.monotonic() + seconds
@@ -77,6 +79,17 @@ class Readings:
         if READINGS[turn.workload].is_one_partition:
             return {"history": history.topic, "first": int(written["typical"]), "last": int(written["typical"]), "count": int(written["typical_count"])}
         return {"history": history.topic, "first": 0, "last": history.partitions - 1, "count": int(written["count"])}
+
+    def _fresh(self, turn: Turn, history: History) -> Figures:
+        """The CPU time includes the compilers, as users meet them after each start."""
+        figures: Figures = {}
+        for name in ("first", "second"):
+            before = usage_of(turn.cluster.pids())
+            replay = self._pass(turn, history)
+            used = usage_of(turn.cluster.pids()).since(before)
+            figures |= {f"{name}_mb_per_s": replay["mb"] / replay["seconds"], f"{name}_cpu_per_gb": used.cpu_seconds * 1000 / replay["mb"]}
+            figures |= {f"{name}_disk_reads": used.read_bytes / 1e6 / replay["mb"], f"{name}_compiler_share": used.compiler_share}
+        return figures
 
     def _memory(self, turn: Turn, history: History) -> Figures:
         figures: Figures = {}

@@ -1,4 +1,6 @@
-// A library for LD_PRELOAD that adds PORT_SHIFT to the port of each connection, which then reaches a relay of network.py.
+// A library for LD_PRELOAD that adds PORT_SHIFT to the port of each connection of a JVM, which then reaches a relay of network.py.
+#define _GNU_SOURCE
+#include <errno.h>
 #include <netinet/in.h>
 #include <string.h>
 #include <sys/syscall.h>
@@ -6,7 +8,8 @@
 
 int connect(int descriptor, const struct sockaddr *address, socklen_t length) {
     struct sockaddr_in6 shifted; // IPv4 has its port at the same offset.
-    if ((address->sa_family != AF_INET && address->sa_family != AF_INET6) || length > sizeof shifted) {
+    if ((address->sa_family != AF_INET && address->sa_family != AF_INET6) || length > sizeof shifted
+        || strcmp(program_invocation_short_name, "java") != 0) {
         return syscall(SYS_connect, descriptor, address, length);
     }
     memcpy(&shifted, address, length);

@@ -146,13 +146,15 @@ class Rounds:
         figures = self._run(turn, seconds, number)
         after = usage_of(turn.cluster.pids())
         others_cpus = self._usage(others).since(others_before).cpu_seconds / (time.monotonic() - start)
-        client_cpus = usage_of(client).since(client_before).cpu_seconds / (time.monotonic() - start)
+        by_client = usage_of(client).since(client_before)
+        client_cpus = by_client.cpu_seconds / (time.monotonic() - start)
         self._await_idle_after(turn)
         if "records" in figures:
             # Writes include the wait, so that work that the brokers do after the acknowledgement counts.
             used = (after if turn.workload in READINGS else usage_of(turn.cluster.pids())).since(before)
             cpu = used.cpu_seconds - used.compiler_seconds
             figures |= {"cpu_ms": cpu * 1000 / figures["records"], "cpu_per_gb": cpu * 1000 / figures["mb"], "disk_reads": used.read_bytes / 1e6 / figures["mb"]}
+            figures["client_cpu_per_gb"] = (by_client.cpu_seconds - by_client.compiler_seconds) * 1000 / figures["mb"]
             figures |= {"compiler_share": used.compiler_share, "others_cpus": others_cpus, "client_cpus": client_cpus}
         log(f"  {turn.title}: {' '.join(f'{figure}={value:.4g}' for figure, value in sorted(figures.items()))}")
         return figures

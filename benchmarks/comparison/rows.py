@@ -24,7 +24,7 @@ def _both_clients(group: str, workload: str, title: str, kafka: str = "kafka", *
 
 
 def _row(workload: str, title: str, *figures: str, client: str = "kafka", group: str = "") -> Row:
-    return Row(group or workload, title, workload, figures, client, "kafka" if client == "native" else client)
+    return Row(group or workload, title, workload, figures, client, "kafka" if client.startswith("native") else client)
 
 
 def _cached(workload: str, title: str, client: str = "kafka", group: str = "") -> Row:
@@ -63,8 +63,26 @@ OTHER_READS = [
     _cached("replay-1000", "Cached replay of 1,000 partitions, native client", "native", "native-1000"),
     _row("latency-1000", "One record to a native consumer of 1,000 partitions: ms; CPU ms", "median_ms", "cpu_ms", client="native", group="native-1000"),
 ]
+NATIVE_READS = [
+    _row(workload, f"{title}: MB/s; CPU s/GB of the brokers; of the client", "mb_per_s", "cpu_per_gb", "client_cpu_per_gb", client=client, group=group)
+    for group, workload, client, title in (
+        ("native-replay", "replay", "native", "Cached replay with `poll`"),
+        ("native-replay", "replay", "native-copies", "The same, reading every byte"),
+        ("native-replay", "replay", "native-views", "The same with `pollViews`"),
+        ("native-flights", "flight-batches", "native", "Flights with `poll`"),
+        ("native-flights", "flight-batches", "native-handle", "Flights with `handle`"),
+        ("native-flights", "flight-batches", "native-subscribe", "Flights with `Subscribe`"),
+        ("forwarded", "replay-one", "native-subscribe", "One partition with `Subscribe`, through another broker if there is one"),
+    )
+]
+NATIVE_WRITES = [Row("native-sustained", "{minutes:g} minutes of native writes: MB/s; CPU s/GB", "sustained", ("synced_mb_per_s", "cpu_per_gb"), "native", "kafka-batches")]
+FRESH = [
+    _row("fresh", f"The {nth} replay of 3 GB after a start: MB/s; CPU s/GB with compilers; disk bytes per byte", f"{nth}_mb_per_s", f"{nth}_cpu_per_gb", f"{nth}_disk_reads")
+    for nth in ("first", "second")
+]
+OPTIONAL = [*OTHER_READS, *NATIVE_READS, *NATIVE_WRITES, *FRESH]
 # These rows of all setups form one table. The others have a table for each setup.
-SUMMARY = [*STREAMING, *OTHER_READS, *MEMORY]
+SUMMARY = [*STREAMING, *OPTIONAL, *MEMORY]
 
 # Rows with the same workload are measured in the same rounds, and share the turns that they have in common.
 SMALL_WRITES = [
@@ -100,7 +118,7 @@ class Setup:
 
 
 SETUPS = {
-    "cluster": Setup("Three brokers", 3, False, 480, [*STREAMING, *OTHER_READS, *SMALL_WRITES, *BATCHES, *PRODUCERS, *TRANSACTIONS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
+    "cluster": Setup("Three brokers", 3, False, 480, [*STREAMING, *OPTIONAL, *SMALL_WRITES, *BATCHES, *PRODUCERS, *TRANSACTIONS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
     "standalone": Setup("One broker", 1, False, 160, [*SUMMARY, *SMALL_WRITES, *BATCHES, *PRODUCERS]),
     "tls": Setup("Three brokers with TLS", 3, True, 300, BATCHES),
 }

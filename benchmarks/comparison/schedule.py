@@ -57,15 +57,17 @@ class Schedule:
         return clusters
 
     def _summarize(self, table: Table, rounds: Rounds) -> None:
-        workloads = [name for name in ("sustained", *READINGS) if table.turns(name)]
+        workloads = [name for name in dict.fromkeys(("fresh", "sustained", *READINGS)) if table.turns(name)]
         # Even idle partitions cost CPU time, so the largest topic is created as late as possible.
         early = [turn for turn in table.turns() if turn.workload in READINGS and turn.history(None) != THOUSAND]
         for workload in workloads:
             turns = table.turns(workload)
-            if workload in READINGS:
+            if workload == "fresh":
+                rounds.write_histories(turns, 1)
+            elif workload in READINGS:
                 rounds.write_histories(early + turns, self.options.rounds)
                 early = []
-            if workload != "memory":
+            if workload not in ("fresh", "memory"):
                 rounds.warm_up(turns, min(1, self.options.seconds), self.warm_up_seconds / len(workloads))
             with self.notes.attempt(f"workload {workload}"):
                 self.summary.add(table, workload, self._sustain(rounds, turns) if workload == "sustained" else self._measure(rounds, turns))
@@ -92,7 +94,7 @@ class Schedule:
 
     def _measure(self, rounds: Rounds, turns: Sequence[Turn]) -> Results:
         options, workload = self.options, turns[0].workload
-        number = {"sustained": 1, "memory": 1, "failover": options.kills}.get(workload, options.rounds)
+        number = {"fresh": 1, "sustained": 1, "memory": 1, "failover": options.kills}.get(workload, options.rounds)
         seconds = options.seconds * (PERCENTILE_TURN_FACTOR if workload in ("end-to-end", "tail") else 1)
         with ExitStack() as profiling:
             if options.profile:

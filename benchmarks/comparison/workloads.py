@@ -19,6 +19,8 @@ class History:
     """The number of consecutive records for one partition."""
     records_per_flush: int = 0
     """Gives every system the same batches. With linger.ms=5, 100 corresponds to 20,000 records/s."""
+    copies: int = 1
+    """How often the flight events are written."""
 
 
 LARGE = History("large", 6, "kafka-batches", 256, 250)
@@ -26,6 +28,8 @@ HUNDRED = History("hundred", 100, "kafka", 150, 15)
 THOUSAND = History("thousand", 1000, "kafka", 150, 15)
 FLIGHTS = History("flights", 100, "kafka-flushed", records_per_flush=100)
 FLIGHTS_LZ4 = History("flights-lz4", 100, "kafka-flushed-lz4", records_per_flush=100)
+FLIGHT_BATCHES = History("flight-batches", 100, "kafka-batches", copies=10)
+FRESH = History("fresh", 6, "kafka-batches", 3000, 250)
 SINGLES = History("singles", 100, "kafka-flushed", 100, records_per_flush=100)
 
 
@@ -39,8 +43,11 @@ class Reading:
 
 # They are measured in this order. A latency workload adds records, so it follows the replay of its topic.
 READINGS = {
+    "fresh": Reading(FRESH, "fresh"),
     "replay": Reading(LARGE),
     "replay-cold": Reading(LARGE, is_cold=True),
+    "replay-one": Reading(LARGE, is_one_partition=True),
+    "flight-batches": Reading(FLIGHT_BATCHES),
     "librdkafka": Reading(LARGE, "kcat"),
     "replay-100": Reading(HUNDRED),
     "flights": Reading(FLIGHTS, is_cold=True),

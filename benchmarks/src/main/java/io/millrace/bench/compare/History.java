@@ -50,7 +50,14 @@ final class History {
     }
 
     /** Writes each line of a gzipped file of flight events, with its airport of origin as the key. */
-    Map<String, Double> writeFlights(Path file) {
+    Map<String, Double> writeFlights(Path file, int copies) {
+        for (int copy = 0; copy < copies; copy++) {
+            sendFlights(file);
+        }
+        return finish();
+    }
+
+    private void sendFlights(Path file) {
         try (var lines = new BufferedReader(
                 new InputStreamReader(new GZIPInputStream(Files.newInputStream(file)), StandardCharsets.UTF_8))) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
@@ -64,7 +71,6 @@ final class History {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return finish();
     }
 
     private void send(ProducerRecord<byte[], byte[]> record) {

@@ -97,12 +97,9 @@ public final class LoadMain {
                 Workloads.produceTogether(producers(request), request.time(), request.number("megabytes"));
             case "sustained" -> workloads(request).sustain(request.time(), request.number("megabytes"));
             case "write-random" -> history(request).writeRandom(request.number("megabytes"), request.number("run"));
-            case "write-flights" -> history(request).writeFlights(Path.of(request.text("file")));
-            case "replay" -> {
-                try (Replay replay = replay(request)) {
-                    yield replay.once();
-                }
-            }
+            case "write-flights" ->
+                history(request).writeFlights(Path.of(request.text("file")), request.number("copies"));
+            case "replay" -> replayOnce(request);
             case "tail" -> {
                 Workloads tail = workloads(request);
                 try (Replay replay = replay(request)) {
@@ -135,6 +132,30 @@ public final class LoadMain {
 
     private History history(Request request) {
         return new History((KafkaClient) client(request), request.topic(), request.number("flush"));
+    }
+
+    private Map<String, Double> replayOnce(Request request) {
+        if (!request.text("client").startsWith("native-")) {
+            try (Replay replay = replay(request)) {
+                return replay.once();
+            }
+        }
+        NativeReplay replay = new NativeReplay(
+                ((NativeClient) client(request.with("client", "native"))).library(),
+                request.text("history"),
+                IntStream.rangeClosed(request.number("first"), request.number("last"))
+                        .boxed()
+                        .toList(),
+                request.number("count"),
+                System::nanoTime);
+        return switch (request.text("client")) {
+            case "native-copies" -> replay.sum(false);
+            case "native-views" -> replay.sum(true);
+            case "native-handle" -> replay.handle();
+            case "native-subscribe" ->
+                replay.subscribe(List.of(request.text("bootstrap").split(",")));
+            default -> throw new IllegalArgumentException("Unknown client: " + request.text("client"));
+        };
     }
 
     private Replay replay(Request request) {

@@ -29,6 +29,10 @@ final class NativeClient implements Client {
         producer = client.newProducer();
     }
 
+    MillraceClient library() {
+        return client;
+    }
+
     @Override
     public void createTopic(Topic topic) {
         client.admin()
