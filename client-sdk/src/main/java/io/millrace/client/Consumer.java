@@ -697,6 +697,7 @@ public final class Consumer implements AutoCloseable {
     /** Stops fetching and leaves the group, without committing the records of the last poll. */
     @Override
     public void close() {
+        session.requireNoDelivery();
         PollingMember present = member;
         if (present != null) {
             present.requireNoCallback();

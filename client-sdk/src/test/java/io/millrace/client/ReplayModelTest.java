@@ -286,6 +286,8 @@ class ReplayModelTest {
                 int count = consumer.pollViews(Duration.ofMillis(2), view -> {
                     if (random.nextInt(10) == 0) {
                         consumer.assign(List.of());
+                    } else if (random.nextInt(20) == 0) {
+                        consumer.close();
                     }
                     assertThat(view.value())
                             .isEqualTo(ByteBuffer.wrap(view.copy().value()))

@@ -35,10 +35,20 @@ final class Login implements ClientInterceptor {
     /** @param source returns the newest token; empty: the client has no login */
     Login(Supplier<String> source) {
         this.source = source;
-        this.token = source.get();
+        this.token = sendable(source.get());
         byte[] value = new byte[BYTES];
         new SecureRandom().nextBytes(value);
         this.client = HexFormat.of().formatHex(value);
+    }
+
+    /** gRPC would omit a header with other characters, and write its value to the log. */
+    private static String sendable(String token) {
+        if (token.chars().allMatch(each -> each >= ' ' && each <= '~')) {
+            return token;
+        }
+        LOG.warn(
+                "Ignoring a token that has a line break or a character that is not ASCII. Supply only the token itself.");
+        return "";
     }
 
     /** Returns the token that calls have now. */
@@ -50,7 +60,7 @@ final class Login implements ClientInterceptor {
     boolean refresh() {
         String before = token;
         try {
-            String next = source.get();
+            String next = sendable(source.get());
             if (!next.isEmpty()) {
                 token = next;
             }
