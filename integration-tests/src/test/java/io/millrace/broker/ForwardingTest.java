@@ -692,9 +692,13 @@ final class ForwardingTest {
             }
             await().during(Duration.ofMillis(500))
                     .atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(figure(cluster.broker(1), "millrace_inflight_bytes{lane=\"read\"}"))
+                    .untilAsserted(() -> assertThat(
+                                    figure(cluster.broker(1), "millrace_inflight_bytes{lane=\"forward_read\"}"))
                             .isBetween(1.0, slow.size() * 2.2 * BIG));
             assertThat(slow).allSatisfy(one -> assertThat(one.answers).hasValue(0));
+            assertThat(figure(cluster.broker(1), "millrace_inflight_bytes{lane=\"read\"}"))
+                    .as("the memory for which other brokers wait")
+                    .isZero();
             // Others go on meanwhile.
             try (TestCall<FetchRequest, FetchResponse> other = fetch(cluster.broker(1))) {
                 assertThat(other.send(one(remote, 3)).getResults(0).getBatches().size())
@@ -705,7 +709,8 @@ final class ForwardingTest {
                     .untilAsserted(() -> assertThat(slow)
                             .allSatisfy(one -> assertThat(one.answers).hasValue(batches)));
             await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(figure(cluster.broker(1), "millrace_inflight_bytes{lane=\"read\"}"))
+                    .untilAsserted(() -> assertThat(
+                                    figure(cluster.broker(1), "millrace_inflight_bytes{lane=\"forward_read\"}"))
                             .isZero());
             assertThat(figure(cluster.broker(1), "millrace_inflight_bytes{lane=\"forward\"}"))
                     .isZero();

@@ -74,7 +74,7 @@ public final class Admission {
         HugeGrants shared = new HugeGrants();
         for (Lane lane : Lane.values()) {
             long limit = switch (lane) {
-                case RECEIVE, APPEND, FORWARD, READ -> bytesInFlight / 2;
+                case RECEIVE, APPEND, FORWARD, FORWARD_READ, READ -> bytesInFlight / 2;
                 case PARSED, FORWARD_RECEIVE -> bytesInFlight / 4;
                 case QUEUE_READ, SOCKET -> queueBytes / 2;
                 case SESSION -> Math.min(bytesInFlight / 4, MAX_SESSION_BYTES);

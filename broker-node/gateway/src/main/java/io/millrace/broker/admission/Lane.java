@@ -23,6 +23,12 @@ public enum Lane {
     /** The parsed forms of requests with many elements. A request may wait for this while it holds {@link #APPEND}. */
     PARSED,
 
+    /**
+     * As {@link #READ}, for responses with records of other brokers. They wait for the READ lane there, so in one lane two
+     * brokers could wait for each other forever, and a slow leader would delay local reads.
+     */
+    FORWARD_READ,
+
     /** Responses, from the read until the socket has taken them. */
     READ,
 

@@ -93,7 +93,11 @@ final class BudgetedRead {
     /** Returns memory for {@link #read(Grant)} if there is plenty, and the quota allows a read; null otherwise. */
     @Nullable
     Grant trySpare() {
-        return hasTurn() ? admission.trySpare(caller, Lane.READ, Math.max(wantedBytes(), neededBytes(0))) : null;
+        return hasTurn() ? admission.trySpare(caller, lane(), Math.max(wantedBytes(), neededBytes(0))) : null;
+    }
+
+    private Lane lane() {
+        return isRemote() ? Lane.FORWARD_READ : Lane.READ;
     }
 
     private boolean hasTurn() {
@@ -134,9 +138,9 @@ final class BudgetedRead {
         CompletableFuture<Grant> granted = new CompletableFuture<>();
         Grant grant;
         if (needed <= Admission.SMALL_BYTES) {
-            grant = admission.admitUpTo(caller, Lane.READ, wantedBytes(), Runnable::run, granted::complete);
+            grant = admission.admitUpTo(caller, lane(), wantedBytes(), Runnable::run, granted::complete);
         } else {
-            grant = admission.admit(caller, Lane.READ, needed, Runnable::run, granted::complete);
+            grant = admission.admit(caller, lane(), needed, Runnable::run, granted::complete);
             if (!granted.isDone()) {
                 rest(); // a leader's memory must not wait for this broker's
             } else if (needed < readings.maxBytes(request)) {
