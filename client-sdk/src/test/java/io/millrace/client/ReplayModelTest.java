@@ -343,7 +343,11 @@ class ReplayModelTest {
                 assertThat(log.hasLost(log.passed))
                         .as("%s omits lost records", error)
                         .isFalse();
+                int epoch = storedEpoch(partition);
                 consumer.seek(partition, error.lostFrom());
+                assertThat(storedEpoch(partition))
+                        .as("the epoch that detects the next truncation")
+                        .isEqualTo(epoch);
             } else {
                 assertThat((long) log.passed.size())
                         .as("%s is true", error)
@@ -352,6 +356,13 @@ class ReplayModelTest {
                 log.passed.addAll(log.written.subList(log.passed.size(), (int) consumer.position(partition)));
             }
             save();
+        }
+
+        private int storedEpoch(TopicPartition partition) {
+            return consumer.bookmark()
+                    .message
+                    .getMarksOrThrow(partition.partition())
+                    .getLastEpoch();
         }
 
         private void catchUp() {

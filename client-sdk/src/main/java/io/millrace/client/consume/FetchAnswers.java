@@ -132,7 +132,7 @@ record FetchAnswers(
                     partition.fetchOffset(),
                     to,
                     fault.message());
-            partition.seek(to);
+            partition.seekAfter(fault, to);
         } else if (fault.code().isRetryable()) {
             cluster.onRefused(id.topic(), id.partition(), lane.broker(), fault);
             tryLater(partition, fault, now);

@@ -152,11 +152,24 @@ final class PartitionFetch {
      * @param ofTopic the ID of the topic to which the mark belongs; empty: the one that has the name now
      */
     void seek(Mark mark, ByteString ofTopic) {
-        seek(mark.getNext());
-        leaderEpoch = Bookmarks.epoch(mark);
+        seekAfter(failure, mark.getNext());
+        leaderEpoch = Bookmarks.epoch(mark) < 0 && mark.hasNext() ? leaderEpoch : Bookmarks.epoch(mark);
         fetchedEpoch = leaderEpoch;
         atStart = !mark.hasNext() && position < span.stop();
         topicId = replayedTopicId != null || ofTopic.isEmpty() ? replayedTopicId : ofTopic;
+    }
+
+    /** A replay that returns to the intact part of a truncated log keeps its epoch, so that it detects the next truncation. */
+    void seekAfter(@Nullable Fault fault, long offset) {
+        boolean isIntact = replayedTopicId != null
+                && fault != null
+                && fault.isTruncationAt(fetchOffset)
+                && fault.detail() instanceof Fault.OffsetRange range
+                && offset <= Math.min(position, range.lostFrom());
+        int epoch = isIntact ? leaderEpoch : -1;
+        seek(offset);
+        leaderEpoch = epoch;
+        fetchedEpoch = epoch;
     }
 
     /** Moves to an offset of the same topic, at most to the stop. */
