@@ -18,6 +18,7 @@
     <module>gateway</module>
     <module>core</module>
     <module>balancer</module>
+    <module>cluster</module>
     <module>tiered-storage</module>
     <module>mirror</module>
     <module>schemas</module>

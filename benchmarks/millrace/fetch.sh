@@ -11,7 +11,7 @@ mkdir -p "$MR_BENCH_HOME/lib/millrace" "$MR_BENCH_HOME/dist/millrace/lib"
 cp "$CHECKOUT/millrace" "$MR_BENCH_HOME/dist/millrace/"
 cp "$CHECKOUT"/deploy/target/lib/*.jar "$MR_BENCH_HOME/dist/millrace/lib/"
 # An application has the client's jars alone. Twice as many make it start slower: each class is looked for in one after the other.
-BROKER='^(millrace-(broker|core|gateway|balancer|raft|mirror|schemas|[a-z]*-listener|cli|log-storage|object-store|tiered-storage|replication)|avro|wire|okio|kotlin|json-schema|itu|reactive-streams|httpclient5|httpcore5|ratis|rocksdbjni|micrometer|prometheus|HdrHistogram|picocli|jackson|snakeyaml|logback|jul-to-slf4j|grpc-services|protobuf-java-util)-'
+BROKER='^(millrace-(broker|core|gateway|balancer|cluster|raft|mirror|schemas|[a-z]*-listener|cli|log-storage|object-store|tiered-storage|replication)|avro|wire|okio|kotlin|json-schema|itu|reactive-streams|httpclient5|httpcore5|ratis|rocksdbjni|micrometer|prometheus|HdrHistogram|picocli|jackson|snakeyaml|logback|jul-to-slf4j|grpc-services|protobuf-java-util)-'
 AWS="$(sed -n 's|.*<aws-sdk.version>\(.*\)<.*|\1|p' "$CHECKOUT/pom.xml")"
 for jar in "$MR_BENCH_HOME"/dist/millrace/lib/*.jar; do
   [[ "$(basename "$jar")" =~ $BROKER || "$jar" == *-"$AWS".jar ]] || ln "$jar" "$MR_BENCH_HOME/lib/millrace/"

@@ -10,9 +10,13 @@
 
   <artifactId>millrace-broker-node</artifactId>
   <name>Millrace broker node</name>
-  <description>The broker process: startup, cluster membership and calls between brokers.</description>
+  <description>The broker process, and its startup.</description>
 
   <dependencies>
+    <dependency>
+      <groupId>io.millrace</groupId>
+      <artifactId>millrace-cluster</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.millrace</groupId>
       <artifactId>millrace-grpc-listener</artifactId>
@@ -39,25 +43,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <profiles>
-    <profile>
-      <!-- Test doubles of other modules. A build without tests creates no test jars, so it must not depend on them. -->
-      <id>test-doubles</id>
-      <activation>
-        <property>
-          <name>!maven.test.skip</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <groupId>io.millrace</groupId>
-          <artifactId>millrace-broker-metadata</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>
