@@ -3,6 +3,7 @@ package io.millrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
 
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.fixture.TestBroker;
@@ -12,16 +13,18 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.broker.ops.BuildVersion;
 import io.millrace.error.ErrorCode;
+import io.millrace.it.faults.testbed.Waits;
 import io.millrace.testing.FullStage;
+import io.millrace.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.DescribeClusterRequest;
 import io.millrace.v1.DescribeClusterResponse;
 import io.millrace.v1.FinalizeFormatsRequest;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Objects;
-import org.awaitility.Awaitility;
-import org.awaitility.core.ConditionFactory;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,24 +39,19 @@ final class FinalizationTest {
     @Test
     void aBrokerThatDoesNotKnowTheFormatsIsNotTakenBack() {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
-            DescribeClusterResponse seen = patiently("all brokers respond")
-                    .until(
-                            () -> cluster.describe(2),
-                            all -> all.getBrokersList().stream().allMatch(BrokerDescription::getReachable));
+            DescribeClusterResponse seen = whileSlow(cluster.broker(3), () -> cluster.describe(2));
             assertThat(seen.getFormats()).isEqualTo(Formats.NEWEST);
             assertThat(seen.getBrokersList())
                     .extracting(BrokerDescription::getVersion, BrokerDescription::getFormats)
                     .containsOnly(tuple(BuildVersion.text(), Formats.NEWEST));
-            int formats = patiently("all brokers respond to the finalization")
-                    .ignoreExceptionsMatching(
-                            refusal -> String.valueOf(refusal.getMessage()).contains("is not responding"))
-                    .until(() -> finish(cluster, 2), any -> true);
+            int formats =
+                    whileSlow(cluster.broker(3), () -> finish(cluster.broker(2).admin()));
             assertThat(formats).as("nothing to do").isEqualTo(Formats.NEWEST);
 
             int leader = seen.getShards(0).getLeader();
             int other = leader % 3 + 1;
             raise(cluster.broker(leader), Formats.NEWEST + 1); // as one of a newer release does
-            patiently("the others know").until(() -> cluster.describe(other).getFormats() == Formats.NEWEST + 1);
+            await("the others know").until(() -> cluster.describe(other).getFormats() == Formats.NEWEST + 1);
             cluster.stop(other);
             assertThat(ClusterLifeTest.refusal(cluster.startLater(other))).isEqualTo(ErrorCode.NEWER_FORMAT);
         }
@@ -73,22 +71,24 @@ final class FinalizationTest {
     void whoDoesNotAnswerHoldsItUp() {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             cluster.stop(3);
-            patiently("only broker 3 does not respond")
-                    .untilAsserted(() -> assertThatExceptionOfType(StatusRuntimeException.class)
-                            .isThrownBy(() -> finish(cluster, 1))
-                            .withMessageContaining("Broker 3 is not responding"));
+            assertThatExceptionOfType(StatusRuntimeException.class)
+                    .isThrownBy(() -> finish(cluster.broker(1).admin().withDeadlineAfter(6, TimeUnit.SECONDS)))
+                    .withMessageContaining("Broker 3 is not responding");
         }
     }
 
-    /** A running broker counts as not responding whenever it needs more than a second for its status. */
-    private static ConditionFactory patiently(String condition) {
-        return Awaitility.await(condition).atMost(Duration.ofSeconds(60)).pollDelay(Duration.ZERO);
+    /** Makes a request while a broker needs 2 s for its status, which includes the state of its disk. */
+    private static <T> T whileSlow(TestBroker slow, Supplier<T> request) {
+        CompletableFuture<T> response;
+        synchronized (slow.broker.replicas().disk()) {
+            response = CompletableFuture.supplyAsync(request, task -> new Thread(task).start());
+            Waits.pause(2_000);
+        }
+        return response.join();
     }
 
-    private static int finish(TestCluster cluster, int at) {
-        return cluster.broker(at)
-                .admin()
-                .finalizeFormats(FinalizeFormatsRequest.getDefaultInstance())
+    private static int finish(AdminServiceBlockingStub admin) {
+        return admin.finalizeFormats(FinalizeFormatsRequest.getDefaultInstance())
                 .getFormats();
     }
 

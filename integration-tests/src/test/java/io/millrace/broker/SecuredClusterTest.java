@@ -143,7 +143,7 @@ final class SecuredClusterTest {
         try (TestCluster cluster = TestCluster.start(directory, 3, "security=on")) {
             cluster.stopAll();
             CompletableFuture<TestBroker> first = cluster.startLater(1, "listen.port=" + port);
-            awaitRefusal(channel, "UNAVAILABLE: The broker is starting");
+            awaitRefusal(channel, "UNAVAILABLE: The broker cannot verify");
             cluster.start(2);
             cluster.adopt(first.get(60, TimeUnit.SECONDS));
             awaitRefusal(channel, "UNAUTHENTICATED");

@@ -45,7 +45,7 @@ final class TiersTest {
             """,
             "needs TLS or logins",
             """
-            ClusterTlsTest MountedSecretsTest SecuredClusterTest SecuredStartTest
+            ClusterTlsTest DelayedMetadataTest MountedSecretsTest SecuredClusterTest SecuredStartTest
             """,
             "tests how brokers start",
             """

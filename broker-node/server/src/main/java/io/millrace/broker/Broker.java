@@ -7,6 +7,8 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.lifecycle.StartedParts;
+import io.millrace.broker.member.OwnReplicas;
+import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.process.Systemd;
 import io.millrace.broker.start.BackgroundWork;
@@ -166,6 +168,14 @@ public final class Broker implements RunningBroker {
     }
 
     /** Returns the shards, for tests. */
+    OwnReplicas replicas() {
+        return role.own();
+    }
+
+    MetadataView metadataView() {
+        return host.view();
+    }
+
     OpenShards shards() {
         return role.own().shards();
     }

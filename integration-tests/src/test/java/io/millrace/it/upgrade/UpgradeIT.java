@@ -99,21 +99,12 @@ class UpgradeIT {
                 features.assertDataUnchanged();
 
                 downgraded.forEach(id -> restart(cluster, id, null, load));
-                assertThat(finalizeFormats(cluster)).isEqualTo(Formats.NEWEST);
+                assertThat(cluster.client.admin().finalizeFormats()).isEqualTo(Formats.NEWEST);
                 cluster.enableAllProtocols();
                 restartWhileBusy(cluster);
                 assertAll(features::useAll, () -> check(load));
             }
         }
-    }
-
-    /** The request is refused, and not retried by the client, if a broker takes over a second to report its formats. */
-    private static int finalizeFormats(UpgradedCluster cluster) {
-        return EVENTUALLY
-                .ignoreExceptionsMatching(e -> e instanceof MillraceException refusal
-                        && refusal.code() == ErrorCode.INVALID_REQUEST
-                        && String.valueOf(refusal.getMessage()).contains("is not responding"))
-                .until(cluster.client.admin()::finalizeFormats, any -> true);
     }
 
     /** Although its log never stops growing, a broker transfers its leadership, and becomes ready again. */

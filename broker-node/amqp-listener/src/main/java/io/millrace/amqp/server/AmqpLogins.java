@@ -15,7 +15,6 @@ import io.millrace.error.FaultException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /** Checks the logins of clients. A broker that requires none accepts the name and password that all clients begin with. */
 public record AmqpLogins(ClientLogins logins) {
@@ -33,13 +32,10 @@ public record AmqpLogins(ClientLogins logins) {
         return logins.isPossible() && !certificate.user().isEmpty();
     }
 
-    /** The future fails with an {@link AmqpException}: ACCESS_REFUSED, or CONNECTION_FORCED if the broker is busy. */
+    /** The future fails with an {@link AmqpException}: ACCESS_REFUSED, or CONNECTION_FORCED if the client may retry. */
     CompletableFuture<Caller> check(ClientMethod.StartOk begun, ClientCertificate certificate, InetAddress address) {
         if (begun.mechanism().equals(EXTERNAL)) {
-            Caller caller = user(certificate, new String(begun.response(), StandardCharsets.UTF_8), address);
-            return caller == null
-                    ? CompletableFuture.failedFuture(refused(EXTERNAL))
-                    : CompletableFuture.completedFuture(caller);
+            return check(certificate, new String(begun.response(), StandardCharsets.UTF_8), address);
         }
         SaslCredentials login = SaslCredentials.of(begun.mechanism(), begun.response());
         return login == null
@@ -48,18 +44,18 @@ public record AmqpLogins(ClientLogins logins) {
     }
 
     /**
-     * Returns the user of a certificate; null: it is not a valid login.
+     * Checks the user of a certificate.
      *
      * @param wanted the user for which the client wants to act; empty: that of the certificate
      */
-    private @Nullable Caller user(ClientCertificate certificate, String wanted, InetAddress address) {
+    private CompletableFuture<Caller> check(ClientCertificate certificate, String wanted, InetAddress address) {
         if (!isLogin(certificate) || !(wanted.isEmpty() || wanted.equals(certificate.user()))) {
-            return null;
+            return CompletableFuture.failedFuture(refused(EXTERNAL));
         }
         try {
-            return logins.login(certificate, address);
+            return CompletableFuture.completedFuture(logins.login(certificate, address));
         } catch (FaultException e) {
-            return null;
+            return CompletableFuture.failedFuture(failed(e.fault(), EXTERNAL));
         }
     }
 
@@ -68,7 +64,7 @@ public record AmqpLogins(ClientLogins logins) {
         return user.isEmpty() ? GUEST : user;
     }
 
-    /** Checks a password or a token. The future fails with UNAUTHENTICATED or OVERLOADED. */
+    /** Checks a password or a token. The future fails with UNAUTHENTICATED, or with a retriable fault. */
     public CompletableFuture<Caller> login(String name, String password, InetAddress address) {
         if (!logins.isRequired() && name.equals(GUEST) && password.equals(GUEST)) {
             logins.missing(address);
@@ -87,11 +83,14 @@ public record AmqpLogins(ClientLogins logins) {
             if (failure == null) {
                 return caller;
             }
-            Fault fault = Waiting.faultOf(failure, "");
-            throw fault.code() == ErrorCode.OVERLOADED
-                    ? new AmqpException(ReplyCode.CONNECTION_FORCED, fault.message())
-                    : refused(mechanism);
+            throw failed(Waiting.faultOf(failure, ""), mechanism);
         });
+    }
+
+    private static AmqpException failed(Fault fault, String mechanism) {
+        return fault.code().isRetryable()
+                ? new AmqpException(ReplyCode.CONNECTION_FORCED, fault.message())
+                : refused(mechanism);
     }
 
     /** Returns the refusal, with the text of RabbitMQ. */

@@ -15,6 +15,7 @@ import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.placement.Capacity;
 import io.millrace.broker.placement.Move;
 import io.millrace.common.Faults;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,11 @@ import java.util.function.Predicate;
  * @param addShards adds the shards that the present number of brokers calls for
  */
 public record BrokerChanges(MetadataShard metadata, ClusterHealth health, LoadSurvey survey, Runnable addShards) {
+    /** Returns the same changes, which wait this long each time that they query the brokers. They query up to four times. */
+    public BrokerChanges within(Duration timeout) {
+        return new BrokerChanges(metadata, health.within(timeout), survey, addShards);
+    }
+
     /**
      * Adds missing shards, and spreads the replicas evenly over all brokers. A broker that was being drained stays in the
      * cluster, and one that was removed may start again.

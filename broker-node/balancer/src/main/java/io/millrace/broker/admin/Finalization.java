@@ -1,35 +1,65 @@
 package io.millrace.broker.admin;
 
+import com.google.common.collect.Comparators;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.common.Faults;
+import java.time.Duration;
 import java.util.Map;
 
 /**
  * Finalises an upgrade: from then on the cluster writes formats that only the new release can read. Thread safe;
  * blocks, and fails as {@link MetadataShard} does.
  */
-public record Finalization(MetadataShard metadata, ClusterHealth health) {
+public record Finalization(MetadataShard metadata, ClusterHealth health, Router router) {
+    /** A broker that is down must not delay the refusal for all of a long deadline. */
+    private static final Duration MAX_TIMEOUT = Duration.ofSeconds(10);
+
+    /** A query may take this long whatever its timeout is. */
+    private static final Duration MIN_QUERY = Duration.ofSeconds(1);
+
     /**
      * Returns the formats that the cluster writes from now on. INVALID_REQUEST where a broker does not report the
-     * formats that it knows.
+     * formats that it knows within the timeout.
      */
-    public int finish(Caller caller) {
-        return caller.change(Operation.ALTER, Resource.CLUSTER).with("finalize").get(this::finish);
+    public int finish(Caller caller, Duration timeout) {
+        return caller.change(Operation.ALTER, Resource.CLUSTER).with("finalize").get(() -> finish(timeout));
     }
 
-    private int finish() {
+    private int finish(Duration timeout) {
         ClusterImage image = metadata.image();
-        int common = common(image, health.look().brokers());
+        int common = common(image, statuses(image, Comparators.min(timeout, MAX_TIMEOUT)));
         return common > image.formats()
                 ? metadata.brokers().raiseFormats(common).formats()
                 : image.formats();
+    }
+
+    /** Queries the brokers until all members have responded, or until the timeout. */
+    private Map<Integer, BrokerStatus> statuses(ClusterImage image, Duration timeout) {
+        long deadlineNanos = router.deadline(timeout);
+        Retry retry = router.retry(ShardEntry.METADATA_SHARD);
+        Duration remaining = timeout;
+        while (true) {
+            Map<Integer, BrokerStatus> statuses =
+                    health.within(remaining).look().brokers();
+            remaining = Duration.ofNanos(deadlineNanos - router.clock().getAsLong());
+            boolean isComplete = image.brokers().values().stream()
+                    .allMatch(
+                            broker -> broker.state() == BrokerEntry.State.REMOVED || statuses.containsKey(broker.id()));
+            if (isComplete || remaining.compareTo(MIN_QUERY) < 0) {
+                return statuses;
+            }
+            retry.await(remaining.toNanos());
+        }
     }
 
     /** Returns the newest formats that all members know. */

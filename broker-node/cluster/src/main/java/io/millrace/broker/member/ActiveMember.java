@@ -3,6 +3,7 @@ package io.millrace.broker.member;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.controller.ControllerRuntime;
 import io.millrace.broker.copy.ReplicaCopies;
+import io.millrace.broker.login.MetadataState;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -65,6 +66,7 @@ public final class ActiveMember implements AutoCloseable {
     private final MetadataFollower follower;
     private final CatchUp catchUp;
     private final LeaderBalance balance;
+    private final MetadataOutage outage;
     private final LeaderSearch search;
     private final RaftAddressUpdate raftAddresses;
     private final LeaderReports reports = new LeaderReports();
@@ -100,11 +102,13 @@ public final class ActiveMember implements AutoCloseable {
         int self = membership.self().broker();
         LeaderTransfers transfers = new LeaderTransfers(own, queues);
         new ReplicaCalls(membership.self(), own, transfers, copies, view, nanos).register(router.handlers());
-        this.calls = new MemberCalls(membership, own, router.handlers(), replicaCheck, this::moveFailures, nanos);
+        this.calls = new MemberCalls(
+                membership, own, router.handlers(), replicaCheck, this::moveFailures, this::isCurrent, nanos);
         this.follower = new MetadataFollower(
                 membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaImage);
         this.catchUp = new CatchUp(own, self);
         this.balance = new LeaderBalance(self, own, transfers, leaderRacks, view::image, this::status, nanos);
+        this.outage = new MetadataOutage(this::isCurrent, balance::leaveOutdatedMetadata);
         this.raftAddresses = new RaftAddressUpdate(membership, own, router);
         this.search = new LeaderSearch(
                 self,
@@ -117,7 +121,14 @@ public final class ActiveMember implements AutoCloseable {
                 follower::isCurrent,
                 this::refuse);
         this.inspector = new ClusterInspector(
-                self, own, statuses, view::image, () -> membership.streams().connected(), calls::isLeaving, reports);
+                self,
+                own,
+                statuses,
+                view::image,
+                () -> membership.streams().connected(),
+                calls::isLeaving,
+                reports,
+                ClusterInspector.TIMEOUT);
         this.placement = new ControllerRuntime<>(
                 leadership, term -> new PlacementLoop(term, inspector::statuses, router, executor, failedSteps, nanos));
     }
@@ -182,6 +193,7 @@ public final class ActiveMember implements AutoCloseable {
         tasks.every("leader-search", INTERVAL, search::look);
         tasks.every("catch-up", INTERVAL, this::queryLeaders);
         tasks.every("leader-balance", INTERVAL, balance::look);
+        tasks.every("metadata-outage", INTERVAL, outage::check);
         tasks.every("disk-samples", DISK_INTERVAL, this::sampleDisk);
         tasks.every("slow-disk-transfers", DISK_INTERVAL, balance::leaveSlowDisk);
         tasks.every("placement", INTERVAL, placement.task(PlacementLoop::look));
@@ -247,7 +259,7 @@ public final class ActiveMember implements AutoCloseable {
 
     /** Waits for a limited time until the brokers that follow the metadata from this one show a version of it. */
     public void awaitShown(long version) {
-        membership.server().awaitShown(version, MemberCalls.SHOWN_NANOS);
+        calls.awaitShown(version);
     }
 
     /**
@@ -301,6 +313,10 @@ public final class ActiveMember implements AutoCloseable {
     /** Whether the metadata here is up to date, so that what it does not contain does not exist. */
     public boolean isCurrent() {
         return follower.isCurrent();
+    }
+
+    public MetadataState metadataState() {
+        return outage.state();
     }
 
     public ClusterHealth health() {

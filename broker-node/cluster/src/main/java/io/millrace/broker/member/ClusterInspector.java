@@ -1,5 +1,6 @@
 package io.millrace.broker.member;
 
+import com.google.common.collect.Comparators;
 import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -27,7 +28,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Queries the state of the replicas on all brokers. Thread safe. */
+/**
+ * Queries the state of the replicas on all brokers. Thread safe.
+ *
+ * @param timeout for the brokers that this one is connected to, if it is longer than {@link #TIMEOUT}
+ */
 record ClusterInspector(
         int self,
         OwnReplicas own,
@@ -35,9 +40,10 @@ record ClusterInspector(
         Supplier<ClusterImage> image,
         Supplier<Set<Integer>> connected,
         BooleanSupplier isLeaving,
-        LeaderReports reports)
+        LeaderReports reports,
+        Duration timeout)
         implements ClusterHealth {
-    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+    static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /** A leader of an earlier release does not measure the lag. Its followers may be this many entries behind. */
     private static final long UNMEASURED_LAG_ENTRIES = 2_000;
@@ -54,6 +60,11 @@ record ClusterInspector(
     }
 
     @Override
+    public ClusterHealth within(Duration longer) {
+        return new ClusterInspector(self, own, calls, image, connected, isLeaving, reports, longer);
+    }
+
+    @Override
     public View glance() {
         Set<Integer> reachable = new HashSet<>(connected.get());
         reachable.add(self);
@@ -65,17 +76,19 @@ record ClusterInspector(
         return reports.isOutOfSync(shard, broker);
     }
 
-    /** Returns the status of each broker that answers within a second. */
+    /** Returns the status of each broker that answers in time. */
     Map<Integer, BrokerStatus> statuses(ClusterImage seen) {
         return statusesOf(Maps.filterValues(seen.brokers(), entry -> entry.state() != BrokerEntry.State.REMOVED)
                 .keySet());
     }
 
-    /** Returns the status of this broker, and of each of the given ones that answers within a second. */
+    /** Returns the status of this broker, and of each of the given ones that answers in time. */
     Map<Integer, BrokerStatus> statusesOf(Set<Integer> brokers) {
         Set<Integer> all = new TreeSet<>(brokers);
         all.add(self);
-        return ItemResult.succeeded(calls.ofAll(all, TIMEOUT));
+        Set<Integer> running = connected.get();
+        Duration longest = Comparators.max(timeout, TIMEOUT);
+        return ItemResult.succeeded(calls.ofAll(all, broker -> running.contains(broker) ? longest : TIMEOUT));
     }
 
     private static String damage(int shard, int broker, ReplicaState state) {

@@ -26,9 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Transfers leadership from this broker to its {@link Successors}. While the cluster is quiet, it transfers one shard at
- * a time to the shard's preferred leader. Before this broker stops, or while its disk is slow, it transfers all shards.
- * Each leader does so for itself. {@link #look}, {@link #leaveSlowDisk} and {@link #handOver(long)} are run by one thread
- * each.
+ * a time to the shard's preferred leader. Before this broker stops, while its disk is slow, or while its metadata is
+ * outdated, it transfers all shards. Each leader does so for itself. Each method is run by one thread.
  */
 final class LeaderBalance {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderBalance.class);
@@ -132,16 +131,49 @@ final class LeaderBalance {
             return;
         }
         own.disk().leadershipLeft();
-        long deadlineNanos = nanos.getAsLong() + TimeUnit.MILLISECONDS.toNanos(2 * TRANSFER_MILLIS);
-        CompletableFuture<?>[] started = targets.entrySet().stream()
-                .map(shard -> handOver(shard.getKey(), shard.getValue(), deadlineNanos))
-                .toArray(CompletableFuture<?>[]::new);
+        CompletableFuture<Void> started = handOverAll(targets);
         // The transfers start first, because the log file may be on the same disk.
         LOG.warn(
                 "Writes have waited for the disk for {} ms; transferring leadership of shards {} to other brokers",
                 stallMillis,
                 targets.keySet());
-        CompletableFuture.allOf(started).join();
+        started.join();
+    }
+
+    /**
+     * Transfers every shard that has a voter which follows the leader of the metadata. Returns whether the cluster continues
+     * without this broker: it leads no shard, and another broker follows that leader.
+     */
+    boolean leaveOutdatedMetadata() {
+        IntFunction<Optional<BrokerStatus>> others = askedOnce();
+        SortedMap<Integer, List<RaftVoter>> targets = new TreeMap<>();
+        for (int shard : shards.ids()) {
+            if (shard != ShardEntry.METADATA_SHARD && own.leads(shard)) {
+                successors(shard, others)
+                        .map(Successors::withCurrentMetadata)
+                        .filter(current -> !current.isEmpty())
+                        .ifPresent(current -> targets.put(shard, current));
+            }
+        }
+        if (!targets.isEmpty()) {
+            LOG.warn(
+                    "This broker has no connection to the leader of the metadata; transferring leadership of shards {} to brokers that have one",
+                    targets.keySet());
+            handOverAll(targets).join();
+        }
+        return shards.ids().stream().noneMatch(own::leads)
+                && image.get().brokers().keySet().stream()
+                        .filter(broker -> broker != self)
+                        .anyMatch(broker -> others.apply(broker)
+                                .filter(MetadataOutage::follows)
+                                .isPresent());
+    }
+
+    private CompletableFuture<Void> handOverAll(Map<Integer, List<RaftVoter>> targets) {
+        long deadlineNanos = nanos.getAsLong() + TimeUnit.MILLISECONDS.toNanos(2 * TRANSFER_MILLIS);
+        return CompletableFuture.allOf(targets.entrySet().stream()
+                .map(shard -> handOver(shard.getKey(), shard.getValue(), deadlineNanos))
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     /** Transfers every shard that this broker leads, one at a time, until the timeout. */

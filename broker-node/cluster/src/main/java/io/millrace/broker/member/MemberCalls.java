@@ -3,10 +3,12 @@ package io.millrace.broker.member;
 import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.Member;
 import io.millrace.broker.cluster.Peer;
+import io.millrace.broker.leader.CallClock;
 import io.millrace.broker.leader.PeerHandlers;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.RecoveryChanges;
+import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataCodec;
 import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.broker.metadata.routing.MetadataChange;
@@ -26,11 +28,15 @@ import io.millrace.internal.v1.ChangeMetadataRequest;
 import io.millrace.internal.v1.CheckReplicaRequest;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.replication.Leadership;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,9 +46,6 @@ import org.jspecify.annotations.Nullable;
  * lead, it fails with NOT_LEADER. Thread safe.
  */
 final class MemberCalls implements LocalMember {
-    /** How long every change waits until the brokers that follow the metadata show it. Now and then it waits longer. */
-    static final long SHOWN_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
-
     private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Member self;
@@ -55,17 +58,23 @@ final class MemberCalls implements LocalMember {
     private final DuplicateCheck duplicates;
 
     private final Supplier<Map<Integer, String>> moveFailures;
+    private final Supplier<Set<Integer>> connected;
+    private final BooleanSupplier isCurrent;
     private final LongSupplier nanos;
     private volatile boolean isLeaving;
     private volatile @Nullable Long servingSince;
 
-    /** @param moveFailures the last failure of each shard's move, by shard */
+    /**
+     * @param moveFailures the last failure of each shard's move, by shard
+     * @param isCurrent whether this broker follows the leader of the metadata
+     */
     MemberCalls(
             Membership membership,
             OwnReplicas own,
             PeerHandlers handlers,
             ReplicaCheck replicaCheck,
             Supplier<Map<Integer, String>> moveFailures,
+            BooleanSupplier isCurrent,
             LongSupplier nanos) {
         this.self = membership.member();
         this.formation = membership.formation();
@@ -77,11 +86,15 @@ final class MemberCalls implements LocalMember {
         this.duplicates = new DuplicateCheck(membership.peers());
 
         this.moveFailures = moveFailures;
+        this.connected = membership.streams()::connected;
+        this.isCurrent = isCurrent;
         this.nanos = nanos;
         FaultCodec faults = new FaultCodec(self.peer().broker());
-        handlers.register(
-                PeerServiceGrpc.getChangeMetadataMethod(),
-                (request, deadline) -> change(request).encode(faults));
+        // The confirmations of the brokers arrive on the same threads as these calls, so the wait must not hold one.
+        handlers.registerAsync(PeerServiceGrpc.getChangeMetadataMethod(), (request, scope) -> {
+            MetadataChange change = commit(request);
+            return scope.resume(shown(change.version())).thenApply(shown -> change.encode(faults));
+        });
         handlers.register(PeerServiceGrpc.getStatusMethod(), (request, deadline) -> StatusCodec.encode(status()));
         CheckpointCalls.register(handlers, own.shards()::checkpoints);
     }
@@ -121,10 +134,16 @@ final class MemberCalls implements LocalMember {
      * Changes the metadata, which this broker leads. Afterwards the caller finds the change at every healthy broker.
      */
     MetadataChange change(MetadataEntry.Builder entry) {
+        MetadataChange change = commit(entry);
+        awaitShown(change.version());
+        return change;
+    }
+
+    private MetadataChange commit(MetadataEntry.Builder entry) {
         if (entry.hasRegisterBroker()) {
             checkIsNoDuplicate(MetadataCodec.broker(entry.getRegisterBroker().getBroker()));
         }
-        return shown(metadata().change(entry));
+        return metadata().change(entry);
     }
 
     private void checkIsNoDuplicate(BrokerEntry registering) {
@@ -139,16 +158,26 @@ final class MemberCalls implements LocalMember {
         }
     }
 
-    private MetadataChange change(ChangeMetadataRequest request) {
+    private MetadataChange commit(ChangeMetadataRequest request) {
         MetadataEntry.Builder entry = request.getEntry().toBuilder();
         return request.hasPlacementFingerprint()
-                ? shown(metadata().changePlacement(entry, request.getPlacementFingerprint()))
-                : change(entry);
+                ? metadata().changePlacement(entry, request.getPlacementFingerprint())
+                : commit(entry);
     }
 
-    private MetadataChange shown(MetadataChange change) {
-        server.awaitShown(change.version(), SHOWN_NANOS);
-        return change;
+    /** Waits for a limited time until the other brokers show a version that this one has committed. */
+    void awaitShown(long version) {
+        CallClock clock = nanos::getAsLong;
+        try {
+            clock.await(shown(version));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private CompletableFuture<Boolean> shown(long version) {
+        Leadership leadership = own.leadership(ShardEntry.METADATA_SHARD);
+        return server.shown(version, leadership == null ? 0 : leadership.term(), connected);
     }
 
     private MetadataReplica metadata() {
@@ -214,7 +243,7 @@ final class MemberCalls implements LocalMember {
                 book.whereabouts(),
                 Build.OWN,
                 own.certificateBeginMillis().getAsLong(),
-                isStarting() || own.disk().declinesLeadership(),
+                isStarting() || own.disk().declinesLeadership() || !isCurrent.getAsBoolean(),
                 OptionalLong.of(own.disk().recentStallMillis()));
     }
 }

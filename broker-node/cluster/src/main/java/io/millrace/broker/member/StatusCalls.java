@@ -1,8 +1,11 @@
 package io.millrace.broker.member;
 
+import io.millrace.broker.metadata.routing.CallPolicy;
+import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.peer.StatusCodec;
 import io.millrace.internal.v1.PeerServiceGrpc;
@@ -13,12 +16,28 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 
 /** Queries the status of brokers, including this one. Thread safe. */
 record StatusCalls(Router router, OwnReplicas own) {
     /** Queries all these brokers at the same time, and blocks for up to the timeout. */
     Map<Integer, ItemResult<BrokerStatus>> ofAll(Collection<Integer> brokers, Duration timeout) {
-        return router.await(router.deadline(timeout), scope -> router.atEveryBroker(scope, brokers, this::start));
+        return ofAll(brokers, any -> timeout);
+    }
+
+    /** Does the same, and blocks until each has responded or reached its timeout. */
+    Map<Integer, ItemResult<BrokerStatus>> ofAll(Collection<Integer> brokers, IntFunction<Duration> timeouts) {
+        Duration longest =
+                brokers.stream().map(timeouts::apply).max(Duration::compareTo).orElse(Duration.ZERO);
+        return router.await(
+                router.deadline(longest),
+                scope -> Steps.each(
+                        brokers,
+                        broker -> router.atLeader(
+                                scope.withTimeout(timeouts.apply(broker)),
+                                new CallTarget.Broker(broker),
+                                CallPolicy.ONCE,
+                                this::start)));
     }
 
     /** Queries one broker, blocks for up to the timeout, and throws its fault. */

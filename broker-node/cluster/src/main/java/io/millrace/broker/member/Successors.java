@@ -49,6 +49,11 @@ record Successors(
         return ranked(candidates());
     }
 
+    /** Returns the voters that follow the leader of the metadata, the most suitable first. */
+    List<RaftVoter> withCurrentMetadata() {
+        return ranked(candidates().filter(other -> canVote(other.status()) && MetadataOutage.follows(other.status())));
+    }
+
     /**
      * Returns the voters whose disks are clearly faster than the leader's, the most suitable first. There are none
      * unless they are a majority. Otherwise every write would still wait for a slow disk, and so would the election.

@@ -3,20 +3,21 @@ package io.millrace.broker.peer;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.millrace.broker.leader.CallClock;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.replica.ImageParts;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.internal.v1.WatchMetadataRequest;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -26,27 +27,33 @@ import org.jspecify.annotations.Nullable;
  * sent. The stream of a broker that is no longer a member ends after one last image. Thread safe.
  */
 final class MetadataWatchers {
-    /** How long each broker may delay changes beyond their usual wait, in total per {@link #PERIOD_NANOS}. */
-    static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
-
-    static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(1);
-
     private final Supplier<ClusterImage> leadersImage;
-    private final LongSupplier nanos;
+    private final CallClock clock;
     private final Executor executor;
     private final PeerErrors errors;
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition acked = lock.newCondition();
 
     @GuardedBy("lock")
     private final Set<Watcher> watchers = new LinkedHashSet<>();
+
+    @GuardedBy("lock")
+    private final Map<Integer, Watcher> newest = new HashMap<>();
+
+    @GuardedBy("lock")
+    private final ChangeWaits<CompletableFuture<Boolean>> waits = new ChangeWaits<>();
+
+    @GuardedBy("lock")
+    private long lastTerm;
+
+    @GuardedBy("lock")
+    private boolean hasTimer;
 
     /**
      * @param leadersImage throws a fault where this broker does not lead
      * @param executor sends the images
      */
-    MetadataWatchers(Supplier<ClusterImage> leadersImage, Executor executor, PeerErrors errors, LongSupplier nanos) {
-        this.nanos = nanos;
+    MetadataWatchers(Supplier<ClusterImage> leadersImage, Executor executor, PeerErrors errors, CallClock clock) {
+        this.clock = clock;
         this.leadersImage = leadersImage;
         this.executor = executor;
         this.errors = errors;
@@ -57,6 +64,7 @@ final class MetadataWatchers {
      * fields and the observer.
      */
     private final class Watcher implements StreamObserver<WatchMetadataRequest> {
+        private final int broker;
         private final ServerCallStreamObserver<MetadataPart> responses;
         private final Supplier<@Nullable Fault> refusal;
         private final boolean isCertified = CallerCertificate.isCertified();
@@ -64,16 +72,16 @@ final class MetadataWatchers {
         // Guarded by the lock:
         private long shown = -1;
         private long sent = -1;
+        private long sentNanos;
         private ClusterImage sentImage = ClusterImage.EMPTY;
         private boolean takesChanges;
 
         private boolean isBegun;
-        private boolean isSlow;
         private boolean isEnded;
-        private long patienceNanos = PATIENCE_NANOS;
-        private long periodNanos = nanos.getAsLong();
 
-        private Watcher(ServerCallStreamObserver<MetadataPart> responses, Supplier<@Nullable Fault> refusal) {
+        private Watcher(
+                int broker, ServerCallStreamObserver<MetadataPart> responses, Supplier<@Nullable Fault> refusal) {
+            this.broker = broker;
             this.responses = responses;
             this.refusal = refusal;
         }
@@ -86,24 +94,30 @@ final class MetadataWatchers {
                 // A broker of an earlier release discards the streamed image while it follows its replica.
                 takesChanges = request.getTakesChanges() && !request.getFollowsReplica();
                 isBegun = true;
-                isSlow = false;
-                acked.signalAll();
+                if (isNewest()) {
+                    waits.confirmed(broker, shown, clock.getAsLong() - sentNanos);
+                }
             } finally {
                 lock.unlock();
             }
+            endWaits();
             executor.execute(this::sendNewest);
         }
 
-        private boolean lacks(long version) {
-            return isBegun && !isSlow && shown < version;
+        /** An earlier stream of the same broker may still be open here, if its end was lost. */
+        @GuardedBy("lock")
+        private boolean isNewest() {
+            return newest.get(broker) == this;
         }
 
-        private long patienceNanos(long now) {
-            if (now - periodNanos >= PERIOD_NANOS) {
-                periodNanos = now;
-                patienceNanos = PATIENCE_NANOS;
+        /** The changes that wait for this stream end at the next tick. */
+        @GuardedBy("lock")
+        private void remove() {
+            isEnded = true;
+            watchers.remove(this);
+            if (newest.remove(broker, this)) {
+                waits.closed(broker);
             }
-            return patienceNanos;
         }
 
         private void sendNewest() {
@@ -137,12 +151,12 @@ final class MetadataWatchers {
                     return;
                 }
                 sent = image.version();
+                sentNanos = clock.getAsLong();
                 ImageParts.split(image, takesChanges && !isLast ? sentImage : ClusterImage.EMPTY)
                         .forEach(responses::onNext);
                 sentImage = image;
             } catch (RuntimeException e) {
-                isEnded = true;
-                watchers.remove(this);
+                remove();
             } finally {
                 lock.unlock();
             }
@@ -152,9 +166,7 @@ final class MetadataWatchers {
             lock.lock();
             try {
                 if (!isEnded) {
-                    isEnded = true;
-                    watchers.remove(this);
-                    acked.signalAll();
+                    remove();
                     responses.onError(errors.exception(why));
                 }
             } finally {
@@ -183,9 +195,7 @@ final class MetadataWatchers {
         private void gone() {
             lock.lock();
             try {
-                isEnded = true;
-                watchers.remove(this);
-                acked.signalAll();
+                remove();
             } finally {
                 lock.unlock();
             }
@@ -194,11 +204,13 @@ final class MetadataWatchers {
 
     /** @param refusal returns why the caller is no longer a member; null: it is one */
     StreamObserver<WatchMetadataRequest> add(
-            StreamObserver<MetadataPart> responses, Supplier<@Nullable Fault> refusal) {
-        Watcher watcher = new Watcher((ServerCallStreamObserver<MetadataPart>) responses, refusal);
+            int broker, StreamObserver<MetadataPart> responses, Supplier<@Nullable Fault> refusal) {
+        Watcher watcher = new Watcher(broker, (ServerCallStreamObserver<MetadataPart>) responses, refusal);
         lock.lock();
         try {
             watchers.add(watcher);
+            newest.put(broker, watcher);
+            waits.opened(broker, clock.getAsLong());
         } finally {
             lock.unlock();
         }
@@ -220,40 +232,54 @@ final class MetadataWatchers {
     }
 
     /**
-     * Waits until all followers show a version, so that the caller finds its change at any broker. Beyond the timeout, it
-     * waits for a follower as long as that one's patience lasts. A follower that does not show the version in time is not
-     * waited for again until it sends its next request. Returns whether all followers show it.
+     * Returns a future that completes when the followers show a version, so that the caller finds its change at any
+     * broker. {@link ChangeWaits} limits the wait. The future does not fail, and completes on a thread that must not block.
+     *
+     * @param term in which this broker leads
+     * @param connected returns the other brokers that run. The first changes of a term wait for their streams
      */
-    boolean awaitShown(long version, long timeoutNanos) throws InterruptedException {
+    CompletableFuture<Boolean> shown(long version, long term, Supplier<Set<Integer>> connected) {
+        CompletableFuture<Boolean> shown = new CompletableFuture<>();
         lock.lock();
         try {
-            long left = timeoutNanos;
-            while (watchers.stream().anyMatch(one -> one.lacks(version)) && left > 0) {
-                left = acked.awaitNanos(left);
+            if (term > lastTerm) {
+                lastTerm = term;
+                waits.expect(connected.get());
             }
-            awaitPatiently(version);
-            for (Watcher one : watchers) {
-                one.isSlow |= one.shown < version;
-            }
-            return watchers.stream().noneMatch(one -> one.isSlow);
+            waits.add(shown, version);
         } finally {
             lock.unlock();
         }
+        endWaits();
+        return shown;
     }
 
-    @GuardedBy("lock")
-    private void awaitPatiently(long version) throws InterruptedException {
-        while (true) {
-            long now = nanos.getAsLong();
-            List<Watcher> late = watchers.stream()
-                    .filter(one -> one.lacks(version) && one.patienceNanos(now) > 0)
-                    .toList();
-            if (late.isEmpty()) {
-                return;
-            }
-            long wait = late.stream().mapToLong(one -> one.patienceNanos).min().orElseThrow();
-            long waited = wait - acked.awaitNanos(wait);
-            late.forEach(one -> one.patienceNanos -= waited);
+    /** Completes the waits that have ended, and keeps a timer running for the others. The caller does not hold the lock. */
+    private void endWaits() {
+        List<CompletableFuture<Boolean>> ended;
+        boolean needsTimer;
+        lock.lock();
+        try {
+            ended = waits.takeEnded();
+            needsTimer = !waits.isEmpty() && !hasTimer;
+            hasTimer |= needsTimer;
+        } finally {
+            lock.unlock();
         }
+        if (needsTimer) {
+            var unused = clock.after(ChangeWaits.TICK_NANOS).thenRun(this::tick);
+        }
+        ended.forEach(shown -> shown.complete(true));
+    }
+
+    private void tick() {
+        lock.lock();
+        try {
+            hasTimer = false;
+            waits.tick(clock.getAsLong());
+        } finally {
+            lock.unlock();
+        }
+        endWaits();
     }
 }

@@ -12,9 +12,12 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +45,7 @@ public final class PeerServer implements AutoCloseable {
         this.self = self;
         this.callers = new Callers(this::self, nanos);
         this.errors = new PeerErrors(self.peer().broker());
-        this.watchers = new MetadataWatchers(this::leadersImage, executor, errors, nanos);
+        this.watchers = new MetadataWatchers(this::leadersImage, executor, errors, nanos::getAsLong);
     }
 
     /**
@@ -121,13 +124,9 @@ public final class PeerServer implements AutoCloseable {
         watchers.changed();
     }
 
-    /** Waits until the brokers that follow the metadata from this one show a version of it, or until the timeout. */
-    public void awaitShown(long version, long timeoutNanos) {
-        try {
-            watchers.awaitShown(version, timeoutNanos);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+    /** As {@link MetadataWatchers#shown}. */
+    public CompletableFuture<Boolean> shown(long version, long term, Supplier<Set<Integer>> connected) {
+        return watchers.shown(version, term, connected);
     }
 
     @Override

@@ -134,7 +134,8 @@ final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     public StreamObserver<WatchMetadataRequest> watchMetadata(StreamObserver<MetadataPart> responses) {
         Headers caller = PeerGate.caller();
         LocalMember open = calls();
-        return watchers.add(responses, () -> open.checkMembership(caller.broker(), caller.incarnation()));
+        return watchers.add(
+                caller.broker(), responses, () -> open.checkMembership(caller.broker(), caller.incarnation()));
     }
 
     @Override

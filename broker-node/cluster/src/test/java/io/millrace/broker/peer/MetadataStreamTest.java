@@ -18,8 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /** Both ends of a stream of the metadata. The test decides when messages arrive, and when the replica applies an entry. */
@@ -40,7 +40,7 @@ final class MetadataStreamTest {
     private final MetadataView view = new MetadataView(() -> {});
     private final MetadataWatchers watchers =
             new MetadataWatchers(() -> log.get(appliedByLeader), Runnable::run, new PeerErrors(1), System::nanoTime);
-    private final StreamObserver<WatchMetadataRequest> leader = watchers.add(new Collected<>(parts), () -> null);
+    private final StreamObserver<WatchMetadataRequest> leader = watchers.add(2, new Collected<>(parts), () -> null);
     private final MetadataStream stream = new MetadataStream(
             image -> {
                 assertThat(log).contains(image);
@@ -94,15 +94,14 @@ final class MetadataStreamTest {
         }
     }
 
-    private void assertShownAndConfirmed() throws InterruptedException {
+    private void assertShownAndConfirmed() {
         ClusterImage newest = log.get(appliedByLeader);
         assertThat(view.image()).isEqualTo(newest);
-        assertThat(watchers.awaitShown(newest.version(), TimeUnit.MILLISECONDS.toNanos(1)))
-                .isTrue();
+        assertThat(watchers.shown(newest.version(), 1, Set::of)).isDone();
     }
 
     @Test
-    void eachTopicIsStreamedOnceAndSharedWithTheReplica() throws InterruptedException {
+    void eachTopicIsStreamedOnceAndSharedWithTheReplica() {
         begin();
         settle();
         for (int topic = 0; topic < 10; topic++) {
@@ -141,7 +140,7 @@ final class MetadataStreamTest {
     }
 
     @Seeds(200)
-    void theNewestImageIsShownInAnyOrderOfEvents(long seed) throws InterruptedException {
+    void theNewestImageIsShownInAnyOrderOfEvents(long seed) {
         Random random = new Random(seed);
         List<Runnable> events = List.of(
                 () -> commit(random.nextInt(4)),

@@ -6,6 +6,7 @@ import io.grpc.Context;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.Rule;
+import io.millrace.broker.leader.CallClock;
 import io.millrace.broker.metadata.image.AccessChanges;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
@@ -15,16 +16,12 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.internal.v1.WatchMetadataRequest;
-import io.millrace.testing.FullStage;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -50,7 +47,7 @@ final class MetadataWatchersTest {
                 new MetadataWatchers(newest::get, Runnable::run, new PeerErrors(1), System::nanoTime);
         Queue<MetadataPart> parts = new ArrayDeque<>();
         Collected<MetadataPart> received = new Collected<>(parts);
-        watchers.add(received, () -> before.equals(newest.get()) ? null : removal)
+        watchers.add(4, received, () -> before.equals(newest.get()) ? null : removal)
                 .onNext(WatchMetadataRequest.newBuilder().setVersion(-1).build());
         assertThat(received.failure()).isNull();
 
@@ -61,33 +58,36 @@ final class MetadataWatchersTest {
     }
 
     @Test
-    @FullStage
-    void aChangeWaitsForASlowBrokerUntilItsPatienceIsUsedUp() throws Exception {
-        AtomicLong nanos = new AtomicLong();
-        MetadataWatchers watchers = new MetadataWatchers(() -> image, Runnable::run, new PeerErrors(1), nanos::get);
-        var slow = watchers.add(new Collected<>(new ArrayDeque<>()), () -> null);
-        LongConsumer shows = version -> slow.onNext(
-                WatchMetadataRequest.newBuilder().setVersion(version).build());
-        Executor later = CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
-        shows.accept(0);
+    void aChangeWaitsForTheNewestStreamOfABroker() {
+        CallClock stopped = new CallClock() {
+            @Override
+            public long getAsLong() {
+                return 0;
+            }
 
-        later.execute(() -> shows.accept(1));
-        assertThat(watchers.awaitShown(1, 0)).isTrue();
-        assertThat(watchers.awaitShown(2, 0)).as("a broker that never shows it").isFalse();
-        shows.accept(2);
-        assertThat(watchers.awaitShown(3, 0)).isFalse();
+            @Override
+            public CompletableFuture<Boolean> after(long delayNanos) {
+                return new CompletableFuture<>();
+            }
+        };
+        MetadataWatchers watchers = new MetadataWatchers(() -> image, Runnable::run, new PeerErrors(1), stopped);
+        CompletableFuture<Boolean> shown = watchers.shown(1, 1, () -> Set.of(2));
+        var lost = watchers.add(2, new Collected<>(new ArrayDeque<>()), () -> null);
+        var newest = watchers.add(2, new Collected<>(new ArrayDeque<>()), () -> null);
 
-        shows.accept(3);
-        nanos.addAndGet(MetadataWatchers.PERIOD_NANOS);
-        later.execute(() -> shows.accept(4));
-        assertThat(watchers.awaitShown(4, 0)).isTrue();
+        lost.onError(new IllegalStateException("closed"));
+        newest.onNext(WatchMetadataRequest.newBuilder().setVersion(0).build());
+        assertThat(shown).isNotDone();
+
+        newest.onNext(WatchMetadataRequest.newBuilder().setVersion(1).build());
+        assertThat(shown).isDone();
     }
 
     private @Nullable ClusterImage received() {
         Queue<MetadataPart> parts = new ArrayDeque<>();
         Collected<MetadataPart> received = new Collected<>(parts);
         new MetadataWatchers(() -> image, Runnable::run, new PeerErrors(1), System::nanoTime)
-                .add(received, () -> null)
+                .add(4, received, () -> null)
                 .onNext(WatchMetadataRequest.getDefaultInstance());
         return last(parts);
     }

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,9 +30,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class PolicyImport {
     private static final long CONVERSION_STEPS = 100_000_000;
-
-    /** One count waits only about 3 s, which an election or the creation of a new queue's partition can exceed. */
-    private static final int MAX_COUNT_ATTEMPTS = 5;
 
     private final ImportTarget target;
     private final PolicyAdmin admin;
@@ -173,7 +169,7 @@ final class PolicyImport {
             }
         }
         List<PolicyDefinition> wanted = definitions(target.mode == Mode.START ? missing : items);
-        long dropped = countRemoved(caller.namespace(), () -> policies.planPut(caller, wanted));
+        long dropped = countRemoved(caller.namespace(), policies.planPut(caller, wanted));
         if (target.mode == Mode.START && dropped > 0) {
             missing.forEach(
                     item -> report(
@@ -189,13 +185,10 @@ final class PolicyImport {
     }
 
     /** Returns how many messages a plan removes. Zero is returned only if all matching queues were counted. */
-    static long countRemoved(Namespace namespace, Supplier<ChangeImpact> plan) {
-        for (int attempt = 0; attempt < MAX_COUNT_ATTEMPTS; attempt++) {
-            ChangeImpact impact = plan.get();
-            long removed = impact.dropped() + impact.deadLettered();
-            if (removed > 0 || impact.isExact()) {
-                return removed;
-            }
+    static long countRemoved(Namespace namespace, ChangeImpact impact) {
+        long removed = impact.dropped() + impact.deadLettered();
+        if (removed > 0 || impact.isExact()) {
+            return removed;
         }
         throw Faults.unavailable(
                 namespace.resource(),

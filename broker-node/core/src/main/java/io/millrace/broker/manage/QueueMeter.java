@@ -20,6 +20,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.source.RowCounts;
+import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.internal.v1.MeasureQueuesRequest;
 import io.millrace.internal.v1.MeasureQueuesResponse;
 import io.millrace.internal.v1.MeasuredQueue;
@@ -49,7 +50,7 @@ public final class QueueMeter {
 
     private static final int QUEUES_PER_CALL = 500;
 
-    /** How long a count is retried. The partition of a new queue is created just after its declaration. */
+    /** How long a count is retried, as during an election. */
     private static final long RETRY_NANOS = Duration.ofSeconds(3).toNanos();
 
     private final Partitions partitions;
@@ -157,11 +158,13 @@ public final class QueueMeter {
     }
 
     private MeasureQueuesResponse measureHere(MeasureQueuesRequest request, long deadlineNanos) {
-        List<Named> queues = find(new Namespace(request.getNamespace()), request.getQueuesList())
-                .toList();
+        Map<Boolean, List<Named>> byNew = find(new Namespace(request.getNamespace()), request.getQueuesList())
+                .collect(Collectors.partitioningBy(queue -> isNew(queue.topic())));
+        List<Named> queues = Objects.requireNonNull(byNew.get(false));
         Map<String, Named> byName =
                 Maps.uniqueIndex(queues, queue -> queue.queue().name());
         MeasureQueuesResponse.Builder response = MeasureQueuesResponse.newBuilder();
+        Objects.requireNonNull(byNew.get(true)).forEach(queue -> response.addQueues(empty(queue)));
         // A stalled queue is left out before the deadline, so that the others are still reported.
         Duration timeout = BrokerSurvey.withoutMargin(
                 deadlineNanos - brokers.router().clock().getAsLong());
@@ -172,6 +175,26 @@ public final class QueueMeter {
                 .filter(result -> result.fault() == null)
                 .forEach(result -> response.addQueues(result.get()));
         return response.build();
+    }
+
+    /**
+     * Whether the partitions that this broker leads do not exist yet, and so have no messages. A declaration returns
+     * before its partition is created, which can take long after many declarations.
+     */
+    private boolean isNew(Topic topic) {
+        return topic.isGrowing()
+                && ledHere(topic).stream().allMatch(place -> place.shard().partition(place.id()) == null);
+    }
+
+    private MeasuredQueue empty(Named queue) {
+        Topic topic = queue.topic();
+        QueueStatistics none =
+                RateSample.of(0, 0, leader(topic, 0), 0, QueueStats.NONE).values();
+        return MeasuredQueue.newBuilder()
+                .setQueue(queue.queue().name())
+                .setPartitions(ledHere(topic).size())
+                .setStatistics(DefinitionWire.encode(none))
+                .build();
     }
 
     /** Adds the figures that are read from the index. Samples do not need them. */

@@ -1,6 +1,7 @@
 package io.millrace.broker.ops;
 
 import io.millrace.broker.placement.Move;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -10,6 +11,14 @@ import org.jspecify.annotations.Nullable;
 public interface ClusterHealth {
     /** Queries the other brokers; may block for a second. */
     View look();
+
+    /**
+     * Returns the same queries with a longer timeout, for a client's request. It applies only to the brokers that this one
+     * is connected to, so that a broker that is down delays no request.
+     */
+    default ClusterHealth within(Duration timeout) {
+        return this;
+    }
 
     /** Returns what this broker knows without a query; does not block. */
     View glance();

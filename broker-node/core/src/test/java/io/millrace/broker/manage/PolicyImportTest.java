@@ -15,16 +15,15 @@ class PolicyImportTest {
     private static final ChangeImpact UNCOUNTED = new ChangeImpact(1, 0, 0, false, List.of());
 
     @Test
-    void aQueueThatIsBrieflyUnavailableIsCountedAgain() {
-        var plans = List.of(UNCOUNTED, UNCOUNTED, new ChangeImpact(1, 2, 3, true, List.of()))
-                .iterator();
+    void droppedAndDeadLetteredMessagesCountAsRemoved() {
 
-        assertThat(PolicyImport.countRemoved(SHOP, plans::next)).isEqualTo(5);
+        assertThat(PolicyImport.countRemoved(SHOP, new ChangeImpact(1, 2, 3, true, List.of())))
+                .isEqualTo(5);
     }
 
     @Test
     void aQueueThatStaysUnavailableIsNotTakenForEmpty() {
-        assertThatThrownBy(() -> PolicyImport.countRemoved(SHOP, () -> UNCOUNTED))
+        assertThatThrownBy(() -> PolicyImport.countRemoved(SHOP, UNCOUNTED))
                 .isInstanceOfSatisfying(
                         FaultException.class, e -> assertThat(e.fault().code()).isEqualTo(ErrorCode.SHARD_UNAVAILABLE));
     }

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Logs in the clients of front-ends in which a login counts for a connection. Futures fail with UNAUTHENTICATED, or with
  * a fault that the client may retry. Thread safe.
+ *
+ * <p>These front-ends check rights themselves, and then call the leaders with the rights of this broker. While its metadata
+ * is {@link MetadataState#OUTDATED}, they would miss revocations, so no login is valid.
  */
 public final class ClientLogins {
     private static final int MAX_NAME = 128;
@@ -108,6 +111,9 @@ public final class ClientLogins {
 
     /** Checks a user's password, or a token of the user. */
     public CompletableFuture<Caller> login(String name, String password, @Nullable InetAddress address) {
+        if (isOutdated()) {
+            return CompletableFuture.failedFuture(Logins.unverified());
+        }
         String host = host(address);
         if (name.length() > MAX_NAME) {
             return CompletableFuture.failedFuture(refused("", host));
@@ -137,6 +143,9 @@ public final class ClientLogins {
 
     /** Checks a token, which names its user: one of Millrace, or of an identity provider. */
     public CompletableFuture<Caller> login(String token, @Nullable InetAddress address) {
+        if (isOutdated()) {
+            return CompletableFuture.failedFuture(Logins.unverified());
+        }
         if (token.startsWith(TokenText.START)) {
             return CompletableFuture.completedFuture(token).thenApply(text -> proved(text, address));
         }
@@ -148,9 +157,12 @@ public final class ClientLogins {
      * Returns the user of a certificate.
      *
      * @param certificate names a user
-     * @throws FaultException UNAUTHENTICATED
+     * @throws FaultException UNAUTHENTICATED, or a fault that the client may retry
      */
     public Caller login(ClientCertificate certificate, @Nullable InetAddress address) {
+        if (isOutdated()) {
+            throw Logins.unverified();
+        }
         Caller caller = logins.certified(certificate, host(address));
         audit.login(caller);
         return caller;
@@ -201,6 +213,9 @@ public final class ClientLogins {
      */
     public CompletableFuture<Caller> prove(
             String name, ScramVerifier verifier, byte[] proof, String messages, @Nullable InetAddress address) {
+        if (isOutdated()) {
+            return CompletableFuture.failedFuture(Logins.unverified());
+        }
         String host = host(address);
         return passwords
                 .check(name, host, () -> ScramProof.isRight(verifier, proof, messages))
@@ -223,17 +238,21 @@ public final class ClientLogins {
 
     private RuntimeException refused(String name, String host) {
         audit.login(name, host, false);
-        return wrong();
+        return Logins.refusal(logins.metadataState(), wrong());
     }
 
-    private static RuntimeException wrong() {
+    private boolean isOutdated() {
+        return isRequired() && logins.metadataState() == MetadataState.OUTDATED;
+    }
+
+    private static FaultException wrong() {
         return Faults.failed(
                 ErrorCode.UNAUTHENTICATED, "", "Authentication failed: invalid user name, password or token.");
     }
 
     /** Whether a login still counts. It ends with its token, with its user, and with a new password. */
     public boolean isValid(Caller caller) {
-        return caller.user().isEmpty() ? !isRequired() : logins.isValid(caller);
+        return caller.user().isEmpty() ? !isRequired() : logins.isValid(caller) && !isOutdated();
     }
 
     /** Whether a login has ended before it expired. Its user must not log in again as if nothing had happened. */

@@ -22,6 +22,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,12 +37,14 @@ public final class Logins {
 
     private final Security security;
     private final Access access;
+
     private final AdminToken local;
     private final AccessAdmin admin;
     private final PasswordChecks passwords;
     private final AuditLog audit;
     private final InstantSource clock;
     private final @Nullable IdentityTokens identities;
+    private volatile Supplier<MetadataState> metadata = () -> MetadataState.CURRENT;
 
     /**
      * @param security as it was decided for this broker
@@ -60,11 +63,17 @@ public final class Logins {
         this.identities = provider.isOn() ? new IdentityTokens(provider, clock) : null;
         this.security = security;
         this.access = access;
+
         this.local = local;
         this.admin = admin;
         this.passwords = passwords;
         this.audit = audit;
         this.clock = clock;
+    }
+
+    /** Makes logins depend on the metadata of a cluster member. Called before the listeners open. */
+    public void follow(Supplier<MetadataState> state) {
+        metadata = state;
     }
 
     /** Whether clients must log in. If not, those without a login may do everything, except manage users. */
@@ -101,7 +110,7 @@ public final class Logins {
      *
      * @param authorization the header of this name; null: there is none
      * @throws io.millrace.error.FaultException UNAUTHENTICATED, with the same text for all reasons; SHARD_UNAVAILABLE while
-     *     the keys of the identity provider cannot be read
+     *     the keys of the identity provider cannot be read, and instead of a refusal while the metadata is not current
      */
     public Caller caller(@Nullable String authorization, @Nullable InetAddress address) {
         return caller(authorization, address, ClientCertificate.NONE);
@@ -203,7 +212,8 @@ public final class Logins {
 
     /** Records that a client claims to be a broker, and returns the fault for it. */
     public RuntimeException refuse(String user, @Nullable InetAddress address) {
-        return refused(user, text(address));
+        audit.login(user, text(address), false);
+        return invalid();
     }
 
     private static String text(@Nullable InetAddress address) {
@@ -226,7 +236,7 @@ public final class Logins {
     }
 
     /**
-     * Returns a new token for a user with this password. The future fails with UNAUTHENTICATED or OVERLOADED.
+     * Returns a new token for a user with this password. The future fails with UNAUTHENTICATED, or with a retriable fault.
      *
      * @param address of the client
      * @param purpose what the token is for, as lists of tokens show it
@@ -235,7 +245,7 @@ public final class Logins {
         return user(name, password, address).thenApply(user -> admin.createSession(user, purpose));
     }
 
-    /** Returns the caller with this password. The future fails with UNAUTHENTICATED or OVERLOADED. */
+    /** Returns the caller with this password. Fails as {@link #login} does. */
     public CompletableFuture<Caller> caller(String name, String password, String address) {
         return user(name, password, address)
                 .thenApply(user -> checked(name, address, new Credential.OfPassword(user.verifiers())));
@@ -257,6 +267,7 @@ public final class Logins {
             return CompletableFuture.failedFuture(
                     Faults.invalid("", "Authentication is disabled because the broker is not secured."));
         }
+        MetadataState before = metadata.get();
         User user = access.image().get().user(name);
         return passwords.check(name, user, password, address).thenApply(isRight -> {
             // The password may have changed while the check waited.
@@ -264,7 +275,8 @@ public final class Logins {
                     || user == null
                     || !new Credential.OfPassword(user.verifiers())
                             .isValid(name, access.image().get(), clock.millis())) {
-                throw refused(name, address);
+                audit.login(name, address, false);
+                throw refusal(before, invalid());
             }
             audit.login(name, address, true);
             return user;
@@ -281,6 +293,26 @@ public final class Logins {
     /** Records a refused login, and returns its fault, which is the same for all reasons. */
     private RuntimeException refused(String user, String host) {
         audit.login(user, host, false);
+        return refusal(metadata.get(), invalid());
+    }
+
+    MetadataState metadataState() {
+        return metadata.get();
+    }
+
+    /** Clients stop at UNAUTHENTICATED, so only a broker that has the newest credentials may report it. */
+    static FaultException refusal(MetadataState state, FaultException invalid) {
+        return state == MetadataState.CURRENT ? invalid : unverified();
+    }
+
+    static FaultException unverified() {
+        return Faults.unavailable(
+                "",
+                "The broker cannot verify the credentials, because it has no connection to the leader of the metadata."
+                        + " Try again, or use another broker.");
+    }
+
+    private static FaultException invalid() {
         return Faults.failed(
                 ErrorCode.UNAUTHENTICATED,
                 "",

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** A login by one of SASL's mechanisms. */
 interface Attempt {
     /**
-     * Receives the next message of the client. The future fails with UNAUTHENTICATED or OVERLOADED; an
+     * Receives the next message of the client. The future fails with UNAUTHENTICATED or a retriable fault; an
      * IllegalArgumentException means that the message is not valid.
      */
     CompletableFuture<Step> receive(byte[] message);

@@ -242,6 +242,7 @@ final class ClusterMember implements ClusterRole {
                         host.nanos(),
                         requests));
         active = member;
+        core.logins().follow(member::metadataState);
         host.changes().onMetadata(member::metadataAdvanced);
         // The metadata received so far caused no notification. Without this call there would be no streams to brokers
         // that joined after the cluster was formed.

@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.admin;
 
+import com.google.common.collect.Comparators;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.admin.BrokerChanges;
@@ -20,6 +21,7 @@ import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.ops.StopCheck;
 import io.millrace.broker.placement.Move;
 import io.millrace.broker.rpc.call.Callers;
+import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.common.Faults;
 import io.millrace.v1.BrokerDescription;
@@ -36,6 +38,7 @@ import io.millrace.v1.SetReplicationRequest;
 import io.millrace.v1.SetReplicationResponse;
 import io.millrace.v1.ShardDescription;
 import io.millrace.v1.ShardMove;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
@@ -44,6 +47,9 @@ import java.util.function.LongSupplier;
 
 /** Executes the calls that describe the cluster or change its brokers. Thread safe; calls block. */
 public final class ClusterCalls {
+    /** How long one query waits for a broker that is connected, but slow. */
+    private static final Duration MAX_QUERY = Duration.ofSeconds(5);
+
     private final MetadataShard metadata;
     private final Partitions partitions;
     private final ClusterHealth health;
@@ -67,7 +73,8 @@ public final class ClusterCalls {
         this.health = health;
         this.brokerChanges = brokerChanges;
         this.stopCheck = StopCheck.of(partitions, health, nanos);
-        this.finalization = new Finalization(metadata, health);
+        this.finalization =
+                new Finalization(metadata, health, core.topics().commands().router());
         this.brokerId = brokerId;
         this.version = version;
         this.wallClock = wallClock;
@@ -80,7 +87,8 @@ public final class ClusterCalls {
         if (image.clusterId() != null) {
             response.setClusterId(IdBytes.of(image.clusterId()));
         }
-        ClusterHealth.View view = request.getWithHealth() ? health.look() : health.glance();
+        ClusterHealth.View view =
+                request.getWithHealth() ? health.within(queryTimeout(1)).look() : health.glance();
         image.brokers().values().forEach(broker -> response.addBrokers(description(broker, view)));
         if (Callers.current().may(Operation.DESCRIBE, Resource.CLUSTER)) {
             // A shard that is being created may have no leader, which clients would report as an outage.
@@ -99,6 +107,15 @@ public final class ClusterCalls {
                 .build();
     }
 
+    /** Divides the time that the current call has left among its queries of the brokers. */
+    private static Duration queryTimeout(int queries) {
+        return Comparators.min(MAX_QUERY, Deadlines.partialResultTimeout().dividedBy(queries));
+    }
+
+    private BrokerChanges changes() {
+        return brokerChanges.within(queryTimeout(4));
+    }
+
     CanStopBrokerResponse canStop(CanStopBrokerRequest request) {
         Callers.current().require(Operation.DESCRIBE, Resource.CLUSTER);
         return stopCheck.check(request.getBroker()).encode();
@@ -114,15 +131,15 @@ public final class ClusterCalls {
     private List<Move> change(ChangeBrokerRequest request) {
         int broker = request.getBroker();
         return switch (request.getChange()) {
-            case ADD -> brokerChanges.add(Callers.current(), broker);
-            case DRAIN -> brokerChanges.drain(Callers.current(), broker);
-            case REPLACE -> brokerChanges.replace(Callers.current(), broker, request.getSuccessor());
+            case ADD -> changes().add(Callers.current(), broker);
+            case DRAIN -> changes().drain(Callers.current(), broker);
+            case REPLACE -> changes().replace(Callers.current(), broker, request.getSuccessor());
             case REMOVE -> {
-                brokerChanges.remove(Callers.current(), broker);
+                changes().remove(Callers.current(), broker);
                 yield List.of();
             }
             case REVOKE_CERTIFICATES -> {
-                brokerChanges.revokeCertificates(Callers.current(), broker, request.getCertificatesSinceMillis());
+                changes().revokeCertificates(Callers.current(), broker, request.getCertificatesSinceMillis());
                 yield List.of();
             }
             case BROKER_CHANGE_UNSPECIFIED, UNRECOGNIZED ->
@@ -134,7 +151,7 @@ public final class ClusterCalls {
 
     SetReplicationResponse setReplication(SetReplicationRequest request) {
         SetReplicationResponse.Builder response = SetReplicationResponse.newBuilder();
-        brokerChanges
+        changes()
                 .setReplication(Callers.current(), request.getReplication())
                 .forEach(move -> response.addMoves(description(move)));
         return response.build();
@@ -142,7 +159,7 @@ public final class ClusterCalls {
 
     FinalizeFormatsResponse finalizeFormats() {
         return FinalizeFormatsResponse.newBuilder()
-                .setFormats(finalization.finish(Callers.current()))
+                .setFormats(finalization.finish(Callers.current(), Deadlines.partialResultTimeout()))
                 .build();
     }
 
