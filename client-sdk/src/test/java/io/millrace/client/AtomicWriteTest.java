@@ -108,7 +108,8 @@ class AtomicWriteTest {
                 MillraceClient client = Millrace.connect(ClientConfig.of(broker.address()).toBuilder()
                         .requestTimeout(Duration.ofSeconds(4))
                         .build())) {
-            await().ignoreExceptions().untilAsserted(() -> write(client).send()); // connecting can exceed the timeout
+            await().ignoreExceptionsMatching(e -> e instanceof MillraceException failure && failure.isRetryable())
+                    .untilAsserted(() -> write(client).send()); // connecting can exceed the timeout
             broker.published.clear();
             for (int i = 0; i < 100; i++) {
                 broker.publishFaults.add(Fault.unknown(ErrorCode.UNKNOWN_OUTCOME, "", "lost"));

@@ -179,9 +179,7 @@ final class ClusterConsumersTest extends DeliveryCases {
             channels.add(connection.createChannel());
         }
         channels.get(0).queueDeclare(name, true, false, false, null);
-        cluster.awaitMetadata();
         channels.get(1).queueBind(name, "amq.direct", "k");
-        cluster.awaitMetadata();
         for (Channel channel : channels) {
             channel.confirmSelect();
             channel.basicPublish("amq.direct", "k", null, new byte[1]);

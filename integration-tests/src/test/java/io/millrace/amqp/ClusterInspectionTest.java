@@ -31,11 +31,6 @@ final class ClusterInspectionTest extends InspectionCases {
         return new AmqpBroker(cluster.broker(cluster.ids().get(index)));
     }
 
-    @Override
-    void awaitMetadata() {
-        cluster.awaitMetadata();
-    }
-
     /** A follower learns of a commit after the producer does. */
     @Test
     void aFollowerPostponesAMessageThatWasJustWritten() {
@@ -53,9 +48,6 @@ final class ClusterInspectionTest extends InspectionCases {
                 MillraceClient operator = Millrace.connect(
                         ClientConfig.builder().bootstrap(follower).forward(true).build());
                 Producer producer = direct.newProducer()) {
-            await().atMost(Duration.ofMinutes(1))
-                    .ignoreExceptions()
-                    .untilAsserted(() -> operator.queues().describe(work));
             for (int i = 0; i < 20; i++) {
                 ProducerRecord later =
                         ProducerRecord.of(work, new byte[1]).toPartition(0).deliveredAfter(Duration.ofDays(2));

@@ -70,9 +70,6 @@ abstract class InspectionCases {
     /** Returns the broker of the operator (0) or of the AMQP client (1). */
     abstract AmqpBroker broker(int index);
 
-    /** Waits until all brokers know the queues that were created or deleted. */
-    void awaitMetadata() {}
-
     @BeforeEach
     final void connect() throws Exception {
         client = Millrace.connect(ClientConfig.builder()
@@ -96,7 +93,6 @@ abstract class InspectionCases {
         channel.queueDeclare(dead, true, false, false, ofDead);
         channel.queueDeclare(work, true, false, false, arguments);
         channel.queueBind(work, "amq.topic", work + ".*");
-        awaitMetadata();
     }
 
     final void publish(int from, int to) throws Exception {
@@ -332,7 +328,6 @@ abstract class InspectionCases {
         assertThat(returnAll()).extracting(Outcome::messages, Outcome::skipped).containsExactly(1L, 2L);
         assertThat(bodies(work, View.READY)).containsExactly("2", "0");
         channel.queueDelete(work);
-        awaitMetadata();
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(returnAll().groups())
                         .anyMatch(group -> group.problem().contains("does not exist")));
@@ -353,7 +348,6 @@ abstract class InspectionCases {
     private void createWithMessages(QueueSettings settings) {
         client.admin().createTopic(NewTopic.of(work, 6));
         client.queues().create(work, work, true, settings);
-        awaitMetadata();
         try (Producer producer = client.newProducer()) {
             for (int i = 0; i < 6; i++) {
                 producer.send(ProducerRecord.of(work, ("" + i).getBytes(UTF_8)).toPartition(i))

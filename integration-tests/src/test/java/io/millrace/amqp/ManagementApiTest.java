@@ -116,7 +116,6 @@ class ManagementApiTest {
         Connection connection = connect();
         Channel channel = connection.createChannel();
         channel.queueDeclare("held", true, false, false, null);
-        cluster.awaitMetadata();
         channel.basicQos(1);
         channel.basicConsume("held", false, "worker", (tag, message) -> {}, tag -> {});
         api.publish(200, "held", "1", "{}");
@@ -148,7 +147,6 @@ class ManagementApiTest {
             channel.queueDeclare("bound", true, false, false, null);
             channel.queueBind("bound", "amq.headers", "a.#", Map.of("size", 1));
         }
-        cluster.awaitMetadata();
         String path = "bindings/%2F/e/amq.headers/q/bound";
         api.expect(201, "POST " + path, "{'routing_key':'a.#','arguments':{'size':1}}");
         String key = api.get(path + "?columns=properties_key").replaceAll(".*':'|'}]", "");
@@ -323,7 +321,6 @@ class ManagementApiTest {
     @Test
     void aVirtualHostIsDeletedWithItsQueuesUnlessItHasOtherData() throws Exception {
         api.expect(201, "PUT vhosts/prod%2Feu", "");
-        cluster.awaitMetadata();
         ConnectionFactory clients = new AmqpBroker(cluster.broker(2)).clients();
         clients.setVirtualHost("prod/eu");
         Connection connection = clients.newConnection();
@@ -337,12 +334,10 @@ class ManagementApiTest {
                 .build();
         try (MillraceClient client = Millrace.connect(config)) {
             client.admin().createTopic(NewTopic.of("ledger", 1));
-            cluster.awaitMetadata();
             assertThat(api.expect(400, "DELETE vhosts/prod%2Feu", "")).contains("1 topic");
             awaitJson("queues/prod%2Feu/work?columns=messages,vhost", "{'messages':1,'vhost':'prod/eu'}");
             client.admin().deleteTopic("ledger");
         }
-        cluster.awaitMetadata();
 
         api.expect(204, "DELETE vhosts/prod%2Feu", "");
 

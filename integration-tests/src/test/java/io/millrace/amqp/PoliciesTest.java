@@ -51,7 +51,6 @@ final class PoliciesTest {
         api = new ManagementClient(cluster.broker(1));
         cli = CliTool.in(home, "127.0.0.1:" + cluster.broker(1).port("grpc"));
         api.expect(201, "PUT vhosts/" + vhost, "");
-        cluster.awaitMetadata();
         ConnectionFactory clients = new AmqpBroker(cluster.broker(2)).clients();
         clients.setVirtualHost(vhost);
         connection = clients.newConnection();
@@ -67,14 +66,12 @@ final class PoliciesTest {
 
     private void declare(String queue, Map<String, Object> arguments) throws Exception {
         channel.queueDeclare(queue, true, false, false, arguments);
-        cluster.awaitMetadata();
     }
 
     private String run(int exitCode, String command) {
         CliTool.Run run =
                 cli.run((command + " --namespace " + vhost).replace('\'', '"').split(" ", -1));
         assertThat(run.exitCode()).as("%s: %s", command, run).isEqualTo(exitCode);
-        cluster.awaitMetadata();
         return run.out() + run.err();
     }
 

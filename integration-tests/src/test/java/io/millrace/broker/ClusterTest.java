@@ -54,9 +54,7 @@ final class ClusterTest {
         for (int id : cluster.ids()) {
             long begin = System.nanoTime();
             TopicDescription made = cluster.broker(id).createTopic("made-at-" + id, 3);
-            if (System.nanoTime() - begin >= WAIT_FOR_FOLLOWERS.toNanos()) {
-                cluster.awaitMetadata();
-            }
+            if (System.nanoTime() - begin >= WAIT_FOR_FOLLOWERS.toNanos()) {}
             assertThat(made.getReplication()).isEqualTo(3);
             for (int other : cluster.ids()) {
                 assertThat(cluster.broker(other)

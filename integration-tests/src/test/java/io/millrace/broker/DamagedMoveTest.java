@@ -2,6 +2,7 @@ package io.millrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.FirstSegment;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.testing.DiskUse;
@@ -16,6 +17,7 @@ import io.millrace.v1.VerifyReplicasRequest;
 import io.millrace.v1.VerifyReplicasResponse;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,7 +60,7 @@ final class DamagedMoveTest {
         for (int broker : brokers) {
             FirstSegment segment = FirstSegment.of(cluster, broker);
             await("broker " + broker + " has written the records")
-                    .ignoreExceptions()
+                    .ignoreException(NoSuchFileException.class)
                     .until(() -> segment.contains(VALUES.get(2)));
             segment.corrupt(VALUES.get(1));
         }
@@ -132,7 +134,7 @@ final class DamagedMoveTest {
                     .addPartitions(PartitionStart.newBuilder().setLogStart(2))
                     .build();
             await("the trim")
-                    .ignoreExceptions()
+                    .ignoreExceptionsMatching(Failures::isRetriable)
                     .until(() -> cluster.broker(1).admin().trimTopic(trim).getPartitionsCount() == 1);
             PlacementTest.awaitInPlace(cluster, 1);
             await("the old replica is deleted").until(() -> !hasSegments(cluster, 3));

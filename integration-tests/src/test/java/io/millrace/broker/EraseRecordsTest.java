@@ -158,7 +158,6 @@ final class EraseRecordsTest {
                             .putConfig("cleanup.policy", "compact")
                             .putConfig("max.compaction.lag.millis", "1000")
                             .build());
-            cluster.awaitMetadata();
             Map<String, String> latest = publish(cluster);
             assertThat(cluster.ids()).allMatch(id -> isFound(cluster, id));
 

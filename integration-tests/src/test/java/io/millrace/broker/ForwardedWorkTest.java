@@ -43,7 +43,6 @@ final class ForwardedWorkTest {
                         .setQueue("q")
                         .setTopic("t")
                         .build());
-        cluster.awaitMetadata();
     }
 
     @AfterAll

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.ClaimPart;
@@ -79,6 +80,10 @@ class FullClusterTest {
         var unused = broker.groups()
                 .deleteGroup(
                         DeleteGroupRequest.newBuilder().setGroup("readers-1").build());
-        Awaitility.await().atMost(Duration.ofSeconds(30)).ignoreExceptions().untilAsserted(() -> claim("readers-3"));
+        // The limit reuses its count of the groups for a second.
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(30))
+                .ignoreExceptionsMatching(Failures.retriableOr(io.millrace.error.ErrorCode.INVALID_REQUEST))
+                .untilAsserted(() -> claim("readers-3"));
     }
 }

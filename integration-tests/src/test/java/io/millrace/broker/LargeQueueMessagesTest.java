@@ -158,7 +158,6 @@ final class LargeQueueMessagesTest {
     @Test
     void aForwardedWorkerGetsLargeAndSmallMessagesInOrder(@Shared TestCluster cluster) {
         TopicDescription topic = create(cluster.broker(1), "mixed", QueueSettings.newBuilder());
-        cluster.awaitMetadata();
         PreferredLeaders.elect(cluster);
         int leader = cluster.leader(1, topic, 0);
         for (int bytes : List.of(10, 100_000, 10, 3_000_000)) {

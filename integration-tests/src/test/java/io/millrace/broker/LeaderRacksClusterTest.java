@@ -3,6 +3,7 @@ package io.millrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -29,7 +30,7 @@ final class LeaderRacksClusterTest {
             try (MillraceClient client =
                     Millrace.connect("127.0.0.1:" + cluster.broker(2).broker.grpcPort())) {
                 await().atMost(Duration.ofMinutes(4))
-                        .ignoreExceptions()
+                        .ignoreExceptionsMatching(Failures::isRetriable)
                         .untilAsserted(() -> assertThat(
                                         client.admin().describeCluster().shards())
                                 .hasSizeGreaterThan(2)

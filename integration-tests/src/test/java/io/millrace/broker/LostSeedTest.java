@@ -3,6 +3,7 @@ package io.millrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCertificates;
 import io.millrace.broker.fixture.TestCluster;
@@ -70,7 +71,7 @@ final class LostSeedTest {
     private static void assertMember(TestBroker broker, UUID cluster) {
         assertThat(broker.broker.clusterId()).isEqualTo(cluster);
         await().atMost(PATIENCE)
-                .ignoreExceptions()
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .untilAsserted(() -> assertThat(broker.admin()
                                 .listTopics(ListTopicsRequest.getDefaultInstance())
                                 .getTopicsList())

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
@@ -22,6 +23,7 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.TransactionAbortedException;
 import io.millrace.client.TransactionAdmin;
 import io.millrace.client.Transactions;
+import io.millrace.error.ErrorCode;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.testing.FullStage;
 import java.time.Duration;
@@ -50,7 +52,7 @@ final class NativeTransactionClusterTest {
         await("a commit that no election disturbs")
                 .atMost(Duration.ofMinutes(2))
                 .pollInSameThread()
-                .ignoreExceptions()
+                .ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.TRANSACTION_ABORTED))
                 .untilAsserted(() -> commitAfterTheSlotHasMoved(cluster, moving));
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.cluster.Peer;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -82,7 +83,7 @@ final class NewAddressTest {
             cluster.join(3);
             await("three replicas are assigned")
                     .atMost(LONG)
-                    .ignoreExceptions()
+                    .ignoreExceptionsMatching(Failures::isRetriable)
                     .untilAsserted(() -> assertThat(cluster.describe(1).getShardsList())
                             .allMatch(shard -> shard.getReplicasCount() == 3));
             PlacementTest.awaitInPlace(cluster, 1);

@@ -10,6 +10,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
@@ -144,7 +145,7 @@ class OvereagerClientsTest {
             // While the client is still there: what it does not take is given up for others.
             Awaitility.await()
                     .atMost(Duration.ofSeconds(60))
-                    .ignoreExceptions()
+                    .ignoreExceptionsMatching(Failures::isRetriable)
                     .untilAsserted(
                             () -> assertThat(broker.admin().listTopics(request).getTopicsList())
                                     .hasSize(TOPICS / 3));

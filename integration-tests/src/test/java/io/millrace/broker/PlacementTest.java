@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.grpc.StatusRuntimeException;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
@@ -357,11 +358,14 @@ final class PlacementTest {
             SetReplicationRequest three =
                     SetReplicationRequest.newBuilder().setReplication(3).build();
             Supplier<?> request = () -> cluster.broker(1).admin().setReplication(three);
-            Awaitility.await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> request.get() != null);
+            Awaitility.await()
+                    .atMost(Duration.ofMinutes(1))
+                    .ignoreExceptionsMatching(Failures::isRetriable)
+                    .until(() -> request.get() != null);
             cluster.stop(3);
             Awaitility.await("a repetition")
                     .atMost(Duration.ofMinutes(1))
-                    .ignoreExceptions()
+                    .ignoreExceptionsMatching(Failures::isRetriable)
                     .until(() -> request.get() != null);
 
             // As if the broker had failed before this shard was assigned to it.

@@ -3,6 +3,7 @@ package io.millrace.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -26,7 +27,7 @@ public final class PreferredLeaders {
                 .atMost(Duration.ofSeconds(60))
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(50))
-                .ignoreExceptions()
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .untilAsserted(() -> cluster.brokers().forEach(broker -> transferOrConfirm(cluster, broker)));
     }
 
@@ -55,7 +56,7 @@ public final class PreferredLeaders {
         RaftVoter target = leader.replicas(shard).voters().stream()
                 .filter(voter -> voter.brokerId() == broker)
                 .findFirst()
-                .orElseThrow();
+                .orElseThrow(() -> new AssertionError("broker " + broker + " is no voter of shard " + shard + " yet"));
         leader.transfer(shard, target, TRANSFER_TIMEOUT_MILLIS).join();
     }
 }

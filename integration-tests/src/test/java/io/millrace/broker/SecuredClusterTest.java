@@ -175,7 +175,6 @@ final class SecuredClusterTest {
                         .setName("orders")
                         .setPartitions(PARTITIONS)
                         .build());
-        cluster.awaitMetadata();
         await().atMost(Duration.ofSeconds(30))
                 .untilAsserted(() -> assertThat(forwarded(ann, ProduceServiceGrpc.newBlockingStub(channel))
                                 .publish(records())
@@ -215,7 +214,7 @@ final class SecuredClusterTest {
                         .listGroups(ListGroupsRequest.getDefaultInstance())
                         .getProblemsList())
                 .isEmpty();
-        checkWorkers(cluster, channel, ann, bob);
+        checkWorkers(channel, ann, bob);
         checkNamespaces(channel, ann, bob);
         checkFollower(cluster, channel, ann, token(local, "eve", false));
     }
@@ -237,15 +236,11 @@ final class SecuredClusterTest {
                         .setName("acme")
                         .setOperation(AccessOperation.ACCESS_ALL))
                 .build());
-        var unusedTopic = await().atMost(Duration.ofSeconds(10))
-                .ignoreExceptions()
-                .until(
-                        () -> forwarded(bob, AdminServiceGrpc.newBlockingStub(channel))
-                                .createTopic(CreateTopicRequest.newBuilder()
-                                        .setName("orders")
-                                        .setPartitions(PARTITIONS)
-                                        .build()),
-                        created -> true);
+        var unusedTopic = forwarded(bob, AdminServiceGrpc.newBlockingStub(channel))
+                .createTopic(CreateTopicRequest.newBuilder()
+                        .setName("orders")
+                        .setPartitions(PARTITIONS)
+                        .build());
 
         ListOffsetsRequest.Builder ends = ListOffsetsRequest.newBuilder();
         for (int partition = 0; partition < PARTITIONS; partition++) {
@@ -268,13 +263,12 @@ final class SecuredClusterTest {
     }
 
     /** Bob may read the topic, but not its queue. */
-    private static void checkWorkers(TestCluster cluster, ManagedChannel channel, String ann, String bob) {
+    private static void checkWorkers(ManagedChannel channel, String ann, String bob) {
         var unused = forwarded(ann, QueueServiceGrpc.newBlockingStub(channel))
                 .createQueue(CreateQueueRequest.newBuilder()
                         .setQueue("jobs")
                         .setTopic("orders")
                         .build());
-        cluster.awaitMetadata();
         Metadata atBroker2 = new Metadata();
         atBroker2.put(Metadata.Key.of("millrace-broker", Metadata.ASCII_STRING_MARSHALLER), "2");
         var queues = QueueServiceGrpc.newStub(channel)

@@ -2,6 +2,7 @@ package io.millrace.broker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.it.load.Pace;
@@ -353,18 +354,22 @@ final class ShardCopyTest {
         writeSome(cluster, topic);
         List<TestBroker> both = List.of(cluster.broker(1), cluster.broker(2));
         long applied = cluster.broker(1).broker.shards().applied(1);
-        Awaitility.await("the logs are purged").atMost(LONG).ignoreExceptions().until(() -> {
-            int leader = cluster.leader(1, topic, 0);
-            RatisHost raft = cluster.broker(leader).broker.shards().raft();
-            RaftVoter other = raft.replicas(1).voters().stream()
-                    .filter(voter -> voter.brokerId() == 3 - leader)
-                    .findFirst()
-                    .orElseThrow();
-            raft.transfer(1, other, 5_000).get();
-            writeSome(cluster, topic);
-            both.forEach(each -> each.broker.shards().required(1).files().checkpoint());
-            return both.stream().allMatch(each -> firstIndex(each) > applied);
-        });
+        Awaitility.await("the logs are purged")
+                .atMost(LONG)
+                .ignoreExceptionsMatching(Failures::isRetriable)
+                .untilAsserted(() -> {
+                    int leader = cluster.leader(1, topic, 0);
+                    RatisHost raft = cluster.broker(leader).broker.shards().raft();
+                    RaftVoter other = raft.replicas(1).voters().stream()
+                            .filter(voter -> voter.brokerId() == 3 - leader)
+                            .findFirst()
+                            .orElseThrow(AssertionError::new);
+                    raft.transfer(1, other, 5_000).get();
+                    writeSome(cluster, topic);
+                    both.forEach(
+                            each -> each.broker.shards().required(1).files().checkpoint());
+                    assertThat(both).allMatch(each -> firstIndex(each) > applied);
+                });
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
@@ -15,6 +16,7 @@ import io.millrace.it.cluster.MetricsPage;
 import io.millrace.it.load.Workload;
 import io.millrace.testing.DiskUse;
 import io.millrace.testing.Nightly;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -97,7 +99,7 @@ public class CatchUpIT {
                 cluster.restart(AWAY);
                 await().atMost(LONG)
                         .pollInterval(Duration.ofMillis(200))
-                        .ignoreExceptions()
+                        .ignoreExceptionsMatching(Failures.retriableOr(IOException.class))
                         .untilAsserted(() -> {
                             assertThat(cluster.metrics(AWAY).sum("millrace_copies_installed_total"))
                                     .isPositive();
@@ -144,7 +146,7 @@ public class CatchUpIT {
     private static double awaitRead(ForkedCluster cluster, double bytes) {
         return await().atMost(LONG)
                 .pollInterval(Duration.ofMillis(50))
-                .ignoreExceptions() // it is starting
+                .ignoreExceptionsMatching(Failures.retriableOr(IOException.class)) // it is starting
                 .until(() -> cluster.metrics(AWAY).sum(READ), read -> read >= bytes);
     }
 

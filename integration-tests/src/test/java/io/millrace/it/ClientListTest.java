@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
@@ -93,14 +94,14 @@ class ClientListTest {
                 MillraceClient operator = connect(cluster.broker(1), "operator")) {
             TestBroker third = cluster.broker(3);
             listsAndClosesAllProtocols(operator, third);
-            sumsUnroutableMessages(cluster, operator, third);
+            sumsUnroutableMessages(operator, third);
 
             send(third.port("kafka"), "000000080003006300000001");
             awaitRefusal(operator, "3|Kafka||API key 3, version 99 is not supported");
             send(third.port("amqp"), "414d515000010000");
             awaitRefusal(operator, "3|AMQP 0-9-1||the client does not use AMQP 0-9-1");
             await().atMost(TIMEOUT)
-                    .ignoreExceptions()
+                    .ignoreExceptionsMatching(Failures::isRetriable)
                     .untilAsserted(
                             () -> assertThat(operator.admin().describeBroker(3).listeners())
                                     .contains(new BrokerDetails.Listener(
@@ -158,12 +159,10 @@ class ClientListTest {
                         .doesNotContain(found.id()));
     }
 
-    private static void sumsUnroutableMessages(TestCluster cluster, MillraceClient operator, TestBroker other)
-            throws Exception {
+    private static void sumsUnroutableMessages(MillraceClient operator, TestBroker other) throws Exception {
         try (Connection connection = amqp(other).newConnection()) {
             Channel channel = connection.createChannel();
             channel.exchangeDeclare("events", "topic");
-            cluster.awaitMetadata();
             channel.basicPublish("events", "lost", true, null, new byte[1]);
             channel.basicPublish("events", "lost", null, new byte[1]);
             assertThat(operator.exchanges().publish(message("events"))).isFalse();

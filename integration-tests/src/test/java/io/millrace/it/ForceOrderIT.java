@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -83,7 +84,7 @@ class ForceOrderIT {
             cluster.awaitHealthy();
             cluster.createTopic(NewTopic.of(TOPIC, 3).replicatedBy(3));
             PartitionDescription partition = await().atMost(Duration.ofSeconds(90))
-                    .ignoreExceptions()
+                    .ignoreExceptionsMatching(Failures::isRetriable)
                     .until(() -> followedPartition(cluster), Optional::isPresent)
                     .orElseThrow();
             // Without the other follower, every record waits for the traced one.

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -136,7 +137,7 @@ final class ForwardedQueueIT {
     }
 
     private void awaitDone() {
-        await().atMost(RECOVERY).ignoreExceptions().untilAsserted(() -> {
+        await().atMost(RECOVERY).ignoreExceptionsMatching(Failures::isRetriable).untilAsserted(() -> {
             assertThat(handled).hasSize(published);
             assertThat(client.queues().describe("work").partitions()).allMatch(one -> one.pending() == 0);
         });

@@ -12,12 +12,14 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.QueueSettings;
+import io.millrace.error.ErrorCode;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.testing.FullStage;
@@ -195,7 +197,9 @@ class FrozenBrokerIT {
 
     /** Repeats a step, because a busy machine can cause an election in any shard. */
     private static void eventually(ThrowingRunnable step) {
-        repeatedly().ignoreExceptions().untilAsserted(step);
+        repeatedly()
+                .ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.TRANSACTION_ABORTED))
+                .untilAsserted(step);
     }
 
     /** As {@link #eventually}, but a missed deadline fails the test. */

@@ -2,6 +2,7 @@ package io.millrace.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
 import io.millrace.it.check.HistoryChecker;
@@ -80,7 +81,7 @@ class MemberCutsIT {
         request(() -> cluster.admin().drainBroker(2));
         Awaitility.await("the moves wait for broker 3")
                 .atMost(LONG)
-                .ignoreExceptions()
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .until(() -> cluster.admin().describeCluster().moves().stream()
                         .anyMatch(move -> move.state().contains("replica on broker 3 is online")));
         heal(cluster);

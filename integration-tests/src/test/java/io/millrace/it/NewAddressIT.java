@@ -3,6 +3,7 @@ package io.millrace.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.NewTopic;
 import io.millrace.it.cluster.ForkedCluster;
@@ -59,14 +60,16 @@ final class NewAddressIT {
             List<String> hosts =
                     cluster.ids().stream().map(cluster.network()::spareHost).toList();
             try (Admin admin = Admin.create(kafka)) {
-                await().atMost(Duration.ofMinutes(1)).ignoreExceptions().untilAsserted(() -> {
-                    assertThat(cluster.admin().describeCluster().brokers())
-                            .extracting(ClusterDescription.Broker::host)
-                            .containsExactlyElementsOf(hosts);
-                    assertThat(admin.describeCluster().nodes().get())
-                            .extracting(Node::host)
-                            .containsExactlyInAnyOrderElementsOf(hosts);
-                });
+                await().atMost(Duration.ofMinutes(1))
+                        .ignoreExceptionsMatching(Failures::isRetriable)
+                        .untilAsserted(() -> {
+                            assertThat(cluster.admin().describeCluster().brokers())
+                                    .extracting(ClusterDescription.Broker::host)
+                                    .containsExactlyElementsOf(hosts);
+                            assertThat(admin.describeCluster().nodes().get())
+                                    .extracting(Node::host)
+                                    .containsExactlyInAnyOrderElementsOf(hosts);
+                        });
             }
         }
     }

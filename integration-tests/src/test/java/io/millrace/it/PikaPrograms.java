@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Sets;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.it.cluster.ForkedCluster;
@@ -185,7 +186,7 @@ final class PikaPrograms implements AutoCloseable {
     private long awaitPendingBelow(MillraceClient client, long limit) {
         return await("fewer than " + limit + " pending tasks")
                 .atMost(PATIENCE)
-                .ignoreExceptions()
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .until(() -> client.queues().describe(queue).partitions().get(0).pending(), pending -> pending < limit);
     }
 

@@ -3,6 +3,7 @@ package io.millrace.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.NewTopic;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ForkedCluster;
@@ -18,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.Node;
@@ -38,7 +40,7 @@ class PortCutIT {
     private static ConditionFactory eventually() {
         return await().atMost(Duration.ofMinutes(1))
                 .pollInterval(Duration.ofMillis(250))
-                .ignoreExceptions();
+                .ignoreExceptionsMatching(Failures.retriableOr(TimeoutException.class));
     }
 
     @Test

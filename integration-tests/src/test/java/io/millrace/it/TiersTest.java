@@ -77,6 +77,15 @@ final class TiersTest {
     }
 
     @Test
+    void noWaitHidesAnErrorThatAClientWouldSee() {
+        assertThat(SOURCES)
+                .filteredOn(source -> source.contains("ignoreExceptions(ByDefault)?\\(\\)"
+                        + "|ignoreException(sInstanceOf)?\\((Throwable|(Runtime)?Exception)\\.class"))
+                .as("tests that ignore all errors or wait for the metadata; use Failures.isRetriable")
+                .isEmpty();
+    }
+
+    @Test
     void testsReadOnlyTheDocumentedProperties() {
         assertThat(SOURCES)
                 .filteredOn(source -> source.contains(

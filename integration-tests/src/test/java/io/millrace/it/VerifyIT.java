@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.PreferredLeaders;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
@@ -240,14 +241,13 @@ class VerifyIT {
     private static void createTopic(TestCluster cluster, NewTopic topic) {
         try (MillraceClient client = Millrace.connect(bootstrap(cluster))) {
             client.admin().createTopic(topic);
-            cluster.awaitMetadata();
         }
     }
 
     private static int leader(TestCluster cluster) {
         try (MillraceClient client = Millrace.connect(bootstrap(cluster))) {
             return await().atMost(REPAIRED)
-                    .ignoreExceptions()
+                    .ignoreExceptionsMatching(Failures::isRetriable)
                     .until(
                             () -> client.admin()
                                     .describeTopic(TOPIC)
@@ -261,10 +261,6 @@ class VerifyIT {
     private static void produce(TestCluster cluster) {
         try (MillraceClient client = Millrace.connect(bootstrap(cluster));
                 Producer producer = client.newProducer()) {
-            await().atMost(REPAIRED)
-                    .ignoreExceptions() // a broker may show a topic a little later than another
-                    .until(() ->
-                            client.admin().describeTopic(TOPIC).partitions().size() == 1);
             AtomicReference<Throwable> failure = new AtomicReference<>();
             for (int i = 0; i < RECORDS; i++) {
                 producer.send(

@@ -3,6 +3,7 @@ package io.millrace.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.client.Backups;
@@ -19,6 +20,7 @@ import io.millrace.client.ProducerRecord;
 import io.millrace.client.Restore;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
+import io.millrace.error.ErrorCode;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -210,7 +212,7 @@ class LinkControlTest {
         return Awaitility.await()
                 .atMost(Duration.ofSeconds(90))
                 .pollInterval(Duration.ofMillis(200))
-                .ignoreExceptions();
+                .ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.UNKNOWN_TOPIC, ErrorCode.SOURCE_UNAVAILABLE));
     }
 
     private static void awaitLogEnd(Mirrors mirrors, long end) {

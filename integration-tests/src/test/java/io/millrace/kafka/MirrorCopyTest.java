@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.PreferredLeaders;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.Admin;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -14,6 +15,7 @@ import io.millrace.client.Mirrors;
 import io.millrace.client.NewLink;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Quotas;
+import io.millrace.error.ErrorCode;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
@@ -106,14 +108,10 @@ class MirrorCopyTest {
     }
 
     private static void awaitEnd(String topic, long end) {
-        SOON.ignoreExceptions()
-                .until(() -> mirrors()
-                                .describe(topic, topic)
-                                .partitions()
-                                .get(0)
-                                .logEnd()
-                                .orElse(-1)
-                        == end);
+        SOON.ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.UNKNOWN_TOPIC))
+                .until(() -> mirrors().describe(topic, topic).partitions().stream()
+                        .limit(1)
+                        .anyMatch(first -> first.logEnd().orElse(-1) == end));
     }
 
     private static void pause(String topic) {

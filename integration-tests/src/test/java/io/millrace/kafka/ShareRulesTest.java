@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.queue.admin.QueueAdmin;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import org.apache.kafka.clients.admin.RecordsToDelete;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.GroupIdNotFoundException;
 import org.junit.jupiter.api.Test;
 
 /** The rules in which the queues of share groups differ from other work queues. */
@@ -44,7 +46,7 @@ class ShareRulesTest {
             var consumer = group.consumer();
             await().atMost(PATIENCE)
                     .pollInSameThread()
-                    .ignoreExceptions()
+                    .ignoreExceptionsMatching(Failures.retriableOr(GroupIdNotFoundException.class))
                     .until(() -> consumer.poll(Duration.ofMillis(100)).isEmpty()
                             && !group.offsets().isEmpty());
             assertThat(group.lag()).isZero();

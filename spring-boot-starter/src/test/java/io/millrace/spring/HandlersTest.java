@@ -6,9 +6,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.client.Transaction;
+import io.millrace.error.ErrorCode;
 import io.millrace.testing.FullStage;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
@@ -183,10 +185,13 @@ class HandlersTest {
     void aTransactionCommitsPartOfABacklogBeforeItsTimeout() {
         application.withUserConfiguration(SlowTransaction.class).run(context -> {
             Set<Long> commits = ConcurrentHashMap.newKeySet();
-            await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> {
-                commits.add(committed());
-                return commits.contains((long) RECORDS);
-            });
+            await().atMost(Duration.ofMinutes(1))
+                    .ignoreExceptionsMatching(e -> e instanceof MillraceException failure
+                            && (failure.isRetryable() || failure.code() == ErrorCode.UNKNOWN_GROUP))
+                    .until(() -> {
+                        commits.add(committed());
+                        return commits.contains((long) RECORDS);
+                    });
             assertThat(commits).anyMatch(offset -> offset > 0 && offset < RECORDS);
         });
 

@@ -8,6 +8,7 @@ import static io.millrace.it.backup.BackupSteps.VALUE_BYTES;
 import static io.millrace.it.backup.BackupSteps.puts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.Backups;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
@@ -89,7 +90,9 @@ final class BackupCostMeasurement {
                     load.runFor(Duration.ofMillis(200));
                     double seconds = total.applyAsDouble("sum");
                     double count = total.applyAsDouble("count");
-                    EVENTUALLY.ignoreExceptions().untilAsserted(cluster.admin().backups()::create);
+                    EVENTUALLY
+                            .ignoreExceptionsMatching(Failures::isRetriable)
+                            .untilAsserted(cluster.admin().backups()::create);
                     return 1_000 * (total.applyAsDouble("sum") - seconds) / (total.applyAsDouble("count") - count);
                 })
                 .sorted()

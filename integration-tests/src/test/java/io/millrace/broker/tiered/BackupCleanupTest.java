@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.google.protobuf.ByteString;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.error.FaultException;
 import io.millrace.objects.fixture.FaultyStore;
@@ -17,6 +18,7 @@ import io.millrace.objects.format.Lock;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.BackupStatus;
 import io.millrace.v1.CreateTopicRequest;
@@ -26,6 +28,7 @@ import io.millrace.v1.RepositoryLock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
+import java.util.NoSuchElementException;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -211,7 +214,9 @@ final class BackupCleanupTest {
                             ? repository.snapshotKey(lost.metadata().get(0).id())
                             : repository.manifestKey(lost.id()));
 
-            await().ignoreExceptions()
+            // The status names the deleted manifest until the next backup.
+            await().ignoreExceptionsMatching(Failures.retriableOr(NoSuchElementException.class)
+                            .or(ObjectStoreException.class::isInstance))
                     .untilAsserted(() -> assertThat(store.newest(status(broker)).metadata())
                             .doesNotContainAnyElementsOf(lost.metadata()));
         }
@@ -225,7 +230,7 @@ final class BackupCleanupTest {
             repository.putLock(new Lock(new ObjectId(1, 2), repository.clusterId(), 0, "fenced"));
         }
         try (TestBroker broker = start()) {
-            await().ignoreExceptions()
+            await().ignoreExceptionsMatching(Failures::isRetriable)
                     .untilAsserted(() -> assertThat(status(broker).getLocksList())
                             .map(RepositoryLock::getOwn)
                             .containsExactly(true, false));

@@ -6,6 +6,7 @@ import static io.millrace.broker.tiered.StoredBackups.publish;
 import static io.millrace.broker.tiered.StoredBackups.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -42,7 +43,7 @@ final class BackupClusterTest {
     }
 
     private static void publishAtLeader(TestCluster cluster, String value) {
-        await().ignoreExceptions().untilAsserted(() -> {
+        await().ignoreExceptionsMatching(Failures::isRetriable).untilAsserted(() -> {
             TestBroker any = cluster.brokers().iterator().next();
             var topic = TopicDescription.newBuilder().setName("orders").build();
             publish(cluster.broker(cluster.leader(any.id(), topic, 0)), "orders", "key", value);
@@ -50,8 +51,11 @@ final class BackupClusterTest {
     }
 
     private void awaitBackedUp(TestBroker broker, String... values) {
-        await().ignoreExceptions()
-                .untilAsserted(() -> assertThat(store.records(status(broker))).contains(values));
+        await().ignoreExceptionsMatching(Failures::isRetriable).untilAsserted(() -> {
+            BackupStatus status = status(broker);
+            assertThat(status.hasNewest()).as("a restore point exists").isTrue();
+            assertThat(store.records(status)).contains(values);
+        });
     }
 
     @Test
@@ -98,7 +102,7 @@ final class BackupClusterTest {
             cluster.openStoresWith(any -> store.faults);
             cluster.stop(2);
             cluster.start(2, "object-store.url=");
-            await().ignoreExceptions()
+            await().ignoreExceptionsMatching(Failures::isRetriable)
                     .until(() -> status(cluster.broker(1)).getError().contains("broker 2 has registered no"));
 
             cluster.stop(2);
@@ -113,7 +117,7 @@ final class BackupClusterTest {
             for (TestBroker broker : cluster.brokers()) {
                 awaitBackedUp(broker, "before-the-failover", "after-the-failover");
             }
-            await().ignoreExceptions()
+            await().ignoreExceptionsMatching(Failures::isRetriable)
                     .until(() -> backUp(cluster.brokers().iterator().next()).getState() == BackupStatus.State.ACTIVE);
         }
     }

@@ -9,6 +9,7 @@ import static io.millrace.broker.tiered.RestoreTopicTest.assertRefused;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.PreferredLeaders;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.image.Topic;
@@ -176,7 +177,12 @@ class InterruptedRestoreTest {
     }
 
     private static void awaitRestored(MillraceClient client) {
-        SOON.ignoreExceptions().until(() -> progress(client).state() == Restore.State.DONE);
+        SOON.ignoreExceptionsMatching(Failures::isRetriable)
+                .untilAsserted(
+                        () -> assertThat(client.admin().backups().status().restore())
+                                .isNotNull()
+                                .extracting(Restore.Progress::state)
+                                .isEqualTo(Restore.State.DONE));
         assertThat(progress(client).error()).isEmpty();
         assertThat(committed(client, "orders")).containsExactly("a", "b");
         for (int i = 0; i < GROUPS; i++) {

@@ -11,6 +11,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -78,14 +79,14 @@ final class RecallTest {
     }
 
     private static void awaitObstacle(TestBroker broker, String... words) {
-        await().ignoreExceptions()
+        await().ignoreExceptionsMatching(Failures::isRetriable)
                 .untilAsserted(() -> assertThat(
                                 String.join("\n", status(broker).getOffload().getRecallObstaclesList()))
                         .contains(words));
     }
 
     private static void awaitNothingOffloaded(TestBroker broker) {
-        await().ignoreExceptions()
+        await().ignoreExceptionsMatching(Failures::isRetriable)
                 .untilAsserted(() -> assertThat(status(broker).getOffload())
                         .isEqualTo(OffloadStatus.newBuilder().setComplete(true).build()));
     }
@@ -230,7 +231,6 @@ final class RecallTest {
                 TestCluster.start(directory, 3, "object-store.url=" + store.root, "backup.interval=500ms")) {
             int leader = cluster.leader(1, cluster.createTopic(1, "orders", 1), 0);
             TestBroker follower = cluster.broker(leader % 3 + 1);
-            cluster.awaitMetadata();
             try (MillraceClient client = connect(follower)) {
                 BackupSteps.Content content = BackupSteps.fill(client, "orders", 1, 600, BackupSteps.VALUE_BYTES);
                 client.admin().alterTopicConfig("orders", Map.of("local.retention.bytes", "0"), List.of());

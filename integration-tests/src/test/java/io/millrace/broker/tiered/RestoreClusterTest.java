@@ -4,6 +4,7 @@ import static io.millrace.broker.tiered.ExampleCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.SecuredBroker;
 import io.millrace.client.Backups;
 import io.millrace.client.MillraceClient;
@@ -106,7 +107,8 @@ class RestoreClusterTest {
     }
 
     static void awaitActive(MillraceClient client) {
-        SOON.ignoreExceptions().until(() -> client.admin().backups().status().state() == Backups.State.ACTIVE);
+        SOON.ignoreExceptionsMatching(Failures::isRetriable)
+                .until(() -> client.admin().backups().status().state() == Backups.State.ACTIVE);
     }
 
     static Restore.Plan restore(Backups backups, Restore restore) {

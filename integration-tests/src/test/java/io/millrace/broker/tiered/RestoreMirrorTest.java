@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.core.Core;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.metadata.image.KeyRange;
@@ -130,7 +131,7 @@ class RestoreMirrorTest {
     }
 
     private void awaitMode(String topic, WriteMode mode) {
-        SOON.ignoreExceptions()
+        SOON.ignoreExceptionsMatching(Failures::isRetriable)
                 .until(() -> !place(topic).topic().isPending() && status(topic).mode() == mode);
     }
 

@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCertificates;
 import io.millrace.replication.call.CallHandler;
@@ -141,7 +142,7 @@ final class PeerTlsTest {
         CallTransport caller = start(certified(1).peers());
         Awaitility.await()
                 .atMost(Duration.ofSeconds(20))
-                .ignoreExceptions()
+                .ignoreExceptionsMatching(Failures.retriableOr(IOException.class))
                 .until(() -> isTakenFor(1, caller, 2, callee));
     }
 

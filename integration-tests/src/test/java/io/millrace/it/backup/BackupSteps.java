@@ -3,6 +3,7 @@ package io.millrace.it.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.Admin;
 import io.millrace.client.Backups;
 import io.millrace.client.Consumer;
@@ -52,7 +53,9 @@ public final class BackupSteps {
 
     public static Backups awaitBackups(MillraceClient client) {
         Backups backups = client.admin().backups();
-        EVENTUALLY.ignoreExceptions().until(() -> backups.status().state() == Backups.State.ACTIVE);
+        EVENTUALLY
+                .ignoreExceptionsMatching(Failures::isRetriable)
+                .until(() -> backups.status().state() == Backups.State.ACTIVE);
         return backups;
     }
 

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.PreferredLeaders;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.Reassigner;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
@@ -21,6 +22,7 @@ import io.millrace.client.Restore;
 import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import io.millrace.client.Transactions;
+import io.millrace.error.ErrorCode;
 import io.millrace.it.load.Meanwhile;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
@@ -92,7 +94,6 @@ class RestorePointsIT {
         List<Instant> points = new ArrayList<>();
         try (MillraceClient client = connect(cluster.broker(1))) {
             TOPICS.forEach(topic -> client.admin().createTopic(NewTopic.of(topic, 1)));
-            cluster.awaitMetadata();
             Reassigner shards = new Reassigner(cluster.broker(1));
             assertThat(List.of(shards.shardOf("input", 0), shards.shardOf("plain", 0), shards.shardOf("left", 0)))
                     .doesNotHaveDuplicates();
@@ -102,7 +103,7 @@ class RestorePointsIT {
                     Meanwhile exact =
                             Meanwhile.run("transactional copier", running -> copyInTransactions(client, running))) {
                 EVENTUALLY
-                        .ignoreExceptions()
+                        .ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.UNKNOWN_GROUP))
                         .until(() -> position(client, "plain") > 0 && position(client, "exact") > 0);
                 while (points.size() < count) {
                     points.add(Objects.requireNonNull(backups.create().newest()).time());

@@ -4,6 +4,7 @@ import static io.millrace.it.grow.OperatedCluster.LONG;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.PartitionDescription;
@@ -14,6 +15,7 @@ import io.millrace.testing.Nightly;
 import io.millrace.testing.Release;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -191,7 +193,7 @@ final class GrowthIT {
                 Awaitility.await("the shard is large")
                         .atMost(LONG)
                         .pollInterval(Duration.ofSeconds(1))
-                        .ignoreExceptions()
+                        .ignoreExceptionsMatching(Failures.retriableOr(NoSuchFileException.class))
                         .until(() -> stored(brokers) > 20 * retained && isPurged(brokers));
                 brokers.join();
                 brokers.join();
@@ -211,7 +213,10 @@ final class GrowthIT {
     }
 
     private static long stored(ForkedCluster brokers) {
-        return brokers.admin().balancing().describe().shards().get(0).bytes();
+        return brokers.admin().balancing().describe().shards().stream()
+                .limit(1)
+                .mapToLong(shard -> shard.bytes())
+                .sum();
     }
 
     private static boolean isPurged(ForkedCluster brokers) throws IOException {

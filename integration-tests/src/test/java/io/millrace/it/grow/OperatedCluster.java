@@ -3,12 +3,14 @@ package io.millrace.it.grow;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.TlsConfig;
+import io.millrace.error.ErrorCode;
 import io.millrace.it.ManualPage;
 import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.CliTool;
@@ -17,6 +19,7 @@ import io.millrace.it.load.Workload;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
@@ -87,7 +90,9 @@ final class OperatedCluster implements AutoCloseable {
         Awaitility.await("a user")
                 .atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofSeconds(1))
-                .ignoreExceptions()
+                // A broker that starts writes a new admin.token.
+                .ignoreExceptionsMatching(
+                        Failures.retriableOr(ErrorCode.UNAUTHENTICATED).or(NoSuchFileException.class::isInstance))
                 .untilAsserted(() -> {
                     Properties first = new Properties();
                     try (Reader file = Files.newBufferedReader(brokers.data(1).resolve("admin.token"))) {

@@ -4,6 +4,7 @@ import static io.millrace.it.mirror.Migration.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -96,7 +97,7 @@ public final class KafkaClients implements AutoCloseable {
     public void createTopic(NewTopic topic) {
         get(admin.createTopics(List.of(topic)).all());
         eventually("the leaders of " + topic.name())
-                .ignoreExceptions()
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .until(() -> !ends(topic.name()).isEmpty());
     }
 

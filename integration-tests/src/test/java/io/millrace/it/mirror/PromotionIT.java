@@ -5,6 +5,7 @@ import static io.millrace.it.mirror.Migration.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MirrorTopic;
@@ -25,6 +26,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
 import org.apache.kafka.clients.admin.SharePartitionOffsetInfo;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ApiException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -152,7 +154,8 @@ final class PromotionIT {
         source.commit("slow", name, List.of(0L));
         TopicPartition partition = new TopicPartition(name, 0);
         eventually("the share group")
-                .ignoreExceptions()
+                // The source is Apache Kafka, whose share coordinator starts on demand.
+                .ignoreExceptionsMatching(Failures.retriableOr(ApiException.class))
                 .untilAsserted(() -> get(source.admin
                         .alterShareGroupOffsets("workers", Map.of(partition, 399L))
                         .all()));

@@ -4,6 +4,7 @@ import static io.millrace.it.mirror.KafkaClients.get;
 import static io.millrace.it.mirror.Migration.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.MirrorTopic;
 import io.millrace.testing.ApacheKafka;
 import io.millrace.testing.Nightly;
@@ -19,6 +20,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ElectionNotNeededException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -86,7 +88,7 @@ final class SourceTrapsIT {
             kafka.restart(1);
             var partition = Set.of(new TopicPartition(name, 0));
             eventually("the election")
-                    .ignoreExceptions()
+                    .ignoreExceptionsMatching(Failures.retriableOr(ElectionNotNeededException.class))
                     .untilAsserted(() -> get(source.admin
                             .electLeaders(ElectionType.UNCLEAN, partition)
                             .all()));

@@ -35,7 +35,6 @@ final class OffloadedClusterIT {
                         directory, 3, "object-store.url=" + store, "backup.interval=500ms", "storage.shards=2");
                 MillraceClient client = Millrace.connect(bootstrap(cluster))) {
             client.admin().createTopic(NewTopic.of("history", 1));
-            cluster.awaitMetadata();
             OffloadedTopic topic = new OffloadedTopic(client, "history");
             topic.write(0, 100, 1000);
             TestBroker follower = cluster.broker(topic.describe().leader() % 3 + 1);
@@ -70,7 +69,6 @@ final class OffloadedClusterIT {
             throws IOException {
         Path elsewhere = Files.move(store, store.resolveSibling("elsewhere"));
         client.queues().create("jobs", "history", true, QueueSettings.DEFAULT);
-        cluster.awaitMetadata();
         try (QueueWorker worker = client.work("jobs").handle(message -> {})) {
             awaitWaitReasons(cluster, reason -> reason.contains("object store"));
             Files.move(elsewhere, store);

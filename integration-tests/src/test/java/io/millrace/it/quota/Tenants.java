@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.InvalidRequestException;
 import io.millrace.client.Millrace;
@@ -60,7 +61,9 @@ public final class Tenants implements AutoCloseable {
         first.load(new StringReader(Files.readString(firstData.resolve("admin.token"))));
         String token;
         try (MillraceClient local = connect(first.getProperty("token"), 0, true)) {
-            await().atMost(DEADLINE).ignoreExceptions().until(local.access()::users, List::isEmpty);
+            await().atMost(DEADLINE)
+                    .ignoreExceptionsMatching(Failures::isRetriable)
+                    .until(local.access()::users, List::isEmpty);
             var unused = local.access().createUser("admin", null, List.of(), true);
             token = local.access().createToken("admin", "", Duration.ofDays(1)).token();
         }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.Maps;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestCertificates;
 import io.millrace.client.Consumer;
 import io.millrace.client.MillraceClient;
@@ -81,7 +82,7 @@ public final class ThrottledCluster implements AutoCloseable {
 
     private void awaitHealthy() {
         await().atMost(DEADLINE)
-                .ignoreExceptions()
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .until(() -> tenants.admin.admin().describeCluster().problems(), List::isEmpty);
     }
 

@@ -106,7 +106,6 @@ class ReassignedQueueIT {
         MillraceClient client = brokers.client;
         client.admin().createTopic(NewTopic.of(JOBS, 1).configuredBy(Map.of("message.id.window.millis", "3600000")));
         client.queues().create(JOBS, JOBS, true, QueueSettings.DEFAULT);
-        brokers.cluster.awaitMetadata();
         Queue<String> delivered = new ConcurrentLinkedQueue<>();
         CountDownLatch release = new CountDownLatch(1);
         for (int worker = 0; worker < 2; worker++) {
@@ -169,7 +168,6 @@ class ReassignedQueueIT {
                 Connection third = connect(brokers, 3)) {
             Channel publisher = third.createChannel();
             publisher.queueDeclare(TASKS, true, false, false, Map.of());
-            brokers.cluster.awaitMetadata();
             publisher.confirmSelect();
             for (Channel consumer : List.of(first.createChannel(), second.createChannel())) {
                 consumer.basicQos(8);

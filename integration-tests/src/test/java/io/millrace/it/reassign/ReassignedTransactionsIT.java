@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Lists;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.Namespace;
@@ -140,14 +141,15 @@ class ReassignedTransactionsIT {
         Partitions routes = brokers.cluster.broker(1).broker.core().partitions();
         for (List<String> ids : Lists.partition(MovingCluster.numbers(IDLE_IDS), 500)) {
             all.addAll(eventually("transactional IDs")
-                    .ignoreExceptions()
+                    .ignoreExceptionsMatching(Failures::isRetriable)
                     .until(
                             () -> ids.stream()
                                     .map(id -> {
                                         int leader = routes.leader(routes.home(Namespace.DEFAULT.qualify(id)))
                                                 .broker();
+                                        // Without a leader, any broker responds with a retriable error.
                                         return brokers.cluster
-                                                .broker(leader)
+                                                .broker(Math.max(1, leader))
                                                 .broker
                                                 .core()
                                                 .transactions()

@@ -38,7 +38,6 @@ class ReassignedTransformIT {
             assertThat(balance(brokers, "in")).isEqualTo(Balance.ON);
 
             brokers.client.admin().createTopic(NewTopic.of("pair", 2));
-            brokers.cluster.awaitMetadata();
             if (brokers.mover.shardOf("pair", 0) != brokers.mover.shardOf("pair", 1)) {
                 brokers.mover.move("pair", 1, brokers.mover.shardOf("pair", 0));
             }
@@ -57,7 +56,6 @@ class ReassignedTransformIT {
     private static void transformWhileMoving(MovingCluster brokers) {
         brokers.client.admin().createTopic(NewTopic.of("in", 2));
         brokers.client.admin().createTopic(NewTopic.beside("in", "out"));
-        brokers.cluster.awaitMetadata();
         AtomicInteger written = new AtomicInteger();
         AtomicInteger copied = new AtomicInteger();
         int moves = TestSize.of(4, 12);

@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.host.DataDirectory;
@@ -75,7 +76,7 @@ final class LostMajorityTest {
     }
 
     private static void move(MillraceClient client, String topic, int shard) {
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> {
+        await().atMost(PATIENCE).ignoreExceptionsMatching(Failures::isRetriable).until(() -> {
             if (shardOf(client, topic) != shard) {
                 client.admin().balancing().moveTopic(topic, List.of(0), shard);
             }
@@ -95,7 +96,7 @@ final class LostMajorityTest {
                                 .reassignments()
                                 .isEmpty()));
         await().atMost(PATIENCE)
-                .ignoreExceptions()
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .until(() -> cluster.describe(1).getShardsList().stream()
                         .allMatch(shard -> shard.getLeader() > 0
                                 && shard.getReplicasList().stream()
@@ -104,7 +105,7 @@ final class LostMajorityTest {
     }
 
     private static void awaitWhole(TestCluster cluster) {
-        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
+        await().atMost(PATIENCE).ignoreExceptionsMatching(Failures::isRetriable).untilAsserted(() -> {
             var description = cluster.describe(1);
             assertThat(description.getMovesList()).isEmpty();
             assertThat(description.getProblemsList()).isEmpty();
@@ -153,10 +154,8 @@ final class LostMajorityTest {
             String printed;
             try (MillraceClient client = client(cluster, 1)) {
                 client.admin().createTopic(NewTopic.of("orders", 1));
-                cluster.awaitMetadata();
                 written = write(client, "orders", "order", 20);
                 client.admin().createTopic(NewTopic.of("mixed", 1));
-                cluster.awaitMetadata();
                 try (Producer producer = client.newProducer()) {
                     var unused = producer.send(Records.of("mixed", " {\"a\": [1]}")
                             .withHeaders(List.of(new Header("h", new byte[] {-1}))));
@@ -260,7 +259,6 @@ final class LostMajorityTest {
                 client.admin().balancing().setEnabled(false);
                 client.admin().createTopic(NewTopic.of("moved", 1));
                 client.admin().createTopic(NewTopic.of("grown", 1));
-                cluster.awaitMetadata();
                 write(client, "moved", "early", 10);
                 source = shardOf(client, "moved");
                 awaitSettled(cluster);
@@ -271,7 +269,6 @@ final class LostMajorityTest {
                 move(client, "moved", source % 3 + 1);
                 write(client, "moved", "late", 5);
                 client.admin().createTopic(NewTopic.of("created", 1));
-                cluster.awaitMetadata();
                 write(client, "created", "created", 3);
                 awaitSettled(cluster);
             }
@@ -336,7 +333,7 @@ final class LostMajorityTest {
             cluster.stop(1);
             write(client, "in-1", "late", 5);
             await().atMost(PATIENCE)
-                    .ignoreExceptions()
+                    .ignoreExceptionsMatching(Failures::isRetriable)
                     .until(() -> cluster.describe(2).getShards(1).getReplicasList().stream()
                             .anyMatch(replica -> replica.getBroker() == 2 && replica.getLag() == 0));
             cluster.stop(4);

@@ -3,6 +3,7 @@ package io.millrace.it.site;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.Admin;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
@@ -157,7 +158,8 @@ abstract class Site implements AutoCloseable {
 
     void awaitCopy(Site source, String topic) {
         awaitState(source.link(), topic, MirrorTopic.State.MIRRORING);
-        await().ignoreExceptions().untilAsserted(() -> assertThat(ends(topic)).isEqualTo(source.ends(topic)));
+        await().ignoreExceptionsMatching(Failures::isRetriable)
+                .untilAsserted(() -> assertThat(ends(topic)).isEqualTo(source.ends(topic)));
     }
 
     void promote(Site source, String topic) {

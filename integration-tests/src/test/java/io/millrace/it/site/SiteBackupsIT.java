@@ -6,9 +6,11 @@ import static io.millrace.it.site.Shop.TOPIC;
 import static io.millrace.it.site.Site.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.Backups;
 import io.millrace.client.NewTopic;
 import io.millrace.client.QueueSettings;
+import io.millrace.error.ErrorCode;
 import io.millrace.testing.Nightly;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -137,10 +139,11 @@ class SiteBackupsIT {
     private void link() {
         west.mirrors().create(east.everything());
         west.awaitCopy(east, TOPIC);
-        await().ignoreExceptions().untilAsserted(() -> {
-            assertThat(positions(west)).isEqualTo(positions(east));
-            assertThat(pending(west)).isEqualTo(pending(east));
-        });
+        await().ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.UNKNOWN_GROUP, ErrorCode.UNKNOWN_QUEUE))
+                .untilAsserted(() -> {
+                    assertThat(positions(west)).isEqualTo(positions(east));
+                    assertThat(pending(west)).isEqualTo(pending(east));
+                });
     }
 
     private static List<Long> positions(Site site) {
@@ -173,13 +176,15 @@ class SiteBackupsIT {
     }
 
     private static void backUp(Site site) {
-        await().ignoreExceptions().until(() -> site.admin().backups().status().state() == Backups.State.ACTIVE);
+        await().ignoreExceptionsMatching(Failures::isRetriable)
+                .until(() -> site.admin().backups().status().state() == Backups.State.ACTIVE);
         site.run("backup", "create");
     }
 
     private static void restore(LocalSite site) throws IOException {
         site.replace();
-        await().ignoreExceptions().until(() -> site.admin().backups().status().state() == Backups.State.ACTIVE);
+        await().ignoreExceptionsMatching(Failures::isRetriable)
+                .until(() -> site.admin().backups().status().state() == Backups.State.ACTIVE);
         site.run("backup", "restore");
     }
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.Backups;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Waits;
@@ -11,6 +12,7 @@ import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.DirectoryStore;
+import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.replication.state.snapshot.SnapshotMerge;
 import java.time.Duration;
 import java.util.HashSet;
@@ -30,7 +32,7 @@ public record NoOrphans() implements Check {
         // A manifest can be deleted while it is read.
         Waits.eventually("a store without orphans")
                 .pollInterval(Duration.ofSeconds(1))
-                .ignoreExceptions()
+                .ignoreExceptionsMatching(Failures.retriableOr(ObjectStoreException.class))
                 .untilAsserted(() -> {
                     backups.prune();
                     assertThat(orphans(repository, last)).isEmpty();
