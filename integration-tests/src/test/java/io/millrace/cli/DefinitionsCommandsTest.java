@@ -10,6 +10,7 @@ import io.millrace.testkit.Sandbox;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -76,5 +77,37 @@ class DefinitionsCommandsTest {
                         "--namespace",
                         "default"))
                 .contains("merged");
+    }
+
+    @Test
+    void aDryRunNamesAllThatWouldStopAStart(Sandbox millrace) throws IOException {
+        String repeated = "{'queues':[{'name':'a'}],\n'queues':[{'name':'b'}]}";
+        assertThat(run(millrace, 5, repeated, "", "--dry-run", "--strict"))
+                .contains("would not start", "'queues'", "line 2");
+
+        String json = """
+                {'users':[{'name':'ann'}],
+                 'queues':[{'name':'log','type':'stream'},{'name':'bad','arguments':{'x-max-length':-1}}],
+                 'policies':[{'name':'ha','pattern':'^(?<id>[[:digit:]])','definition':{'ha-mode':'all'}},
+                   {'name':'plugin','pattern':'^q','definition':{'cache-size':1}}]}""";
+        assertThat(run(millrace, 5, json, "", "--dry-run").lines().filter(line -> line.contains("would not start")))
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("queue 'log'", "line 2"),
+                        line -> assertThat(line).contains("queue 'bad'", "x-max-length"),
+                        line -> assertThat(line).contains("policy 'plugin'", "line 4"));
+    }
+
+    @Test
+    void aPolicyIsNotImportedWithoutItsMisspeltDeadLetterExchange(Sandbox millrace) throws IOException {
+        String name = millrace.name("expiring");
+        String json =
+                "{'queues':[{'name':'NAME'}],'policies':[{'name':'NAME','pattern':'NAME','definition':{'message-ttl':98765,'KEY':'failed'}}]}"
+                        .replace("NAME", name);
+        for (String key : List.of("dead_letter_exchange", "x-dead-letter-exchange", "dead-letter-exchagne")) {
+            run(millrace, 5, json.replace("KEY", key), "");
+            assertThat(export(millrace)).doesNotContain("98765");
+        }
+        run(millrace, 0, json.replace("KEY", "key-of-a-plugin"), "");
+        assertThat(export(millrace)).contains("98765");
     }
 }

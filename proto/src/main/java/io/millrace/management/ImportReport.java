@@ -9,6 +9,7 @@ import java.util.List;
  * @param skipped what the file contains and was not applied; entries of the kind {@code items} count the rest of a long list
  * @param policies the stored policies and operator policies
  * @param droppedMessages an upper bound of the waiting messages that those policies drop or dead-letter
+ * @param startProblems only in a preview: the first reasons why a broker would not start with the file
  */
 public record ImportReport(
         int namespaces,
@@ -19,7 +20,22 @@ public record ImportReport(
         List<Skipped> skipped,
         int topics,
         int policies,
-        long droppedMessages) {
+        long droppedMessages,
+        List<String> startProblems) {
+    /** Creates a report without start problems. */
+    public ImportReport(
+            int namespaces,
+            int exchanges,
+            int queues,
+            int bindings,
+            int created,
+            List<Skipped> skipped,
+            int topics,
+            int policies,
+            long droppedMessages) {
+        this(namespaces, exchanges, queues, bindings, created, skipped, topics, policies, droppedMessages, List.of());
+    }
+
     /** Creates a report without topics and policies. */
     public ImportReport(int namespaces, int exchanges, int queues, int bindings, int created, List<Skipped> skipped) {
         this(namespaces, exchanges, queues, bindings, created, skipped, 0, 0, 0);

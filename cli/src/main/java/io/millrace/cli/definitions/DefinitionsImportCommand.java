@@ -5,11 +5,16 @@ import io.millrace.cli.command.Confirmation;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.ListingCommand;
 import io.millrace.cli.command.WholeInput;
+import io.millrace.cli.input.InputFile;
 import io.millrace.cli.output.Figures;
+import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
 import io.millrace.management.ImportReport;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,7 +40,10 @@ final class DefinitionsImportCommand extends ListingCommand {
     @Mixin
     private ScopeOption scope = new ScopeOption();
 
-    @Option(names = "--dry-run", description = "Preview the import without applying it.")
+    @Option(
+            names = "--dry-run",
+            description =
+                    "Preview the import without applying it, and list what would stop a broker that starts with the file.")
     private boolean isDryRun;
 
     @Option(names = "--strict", description = "Change nothing and exit with 5 if any item would be skipped or fail.")
@@ -53,6 +61,9 @@ final class DefinitionsImportCommand extends ListingCommand {
         boolean mayPrompt = !yes && !file.equals("-") && Confirmation.isPossible(terminal);
         if (isDryRun || isStrict || mayPrompt) {
             ImportReport preview = client.definitions().previewJson(json, scope.of(client));
+            if (isDryRun) {
+                warnOfStartProblems(preview);
+            }
             isDryRun |= isStrict && !preview.skipped().isEmpty();
             if (isDryRun) {
                 return finish(preview);
@@ -63,6 +74,18 @@ final class DefinitionsImportCommand extends ListingCommand {
             }
         }
         return finish(client.definitions().importJson(json, scope.of(client)));
+    }
+
+    private void warnOfStartProblems(ImportReport preview) throws IOException {
+        List<String> problems = new ArrayList<>(preview.startProblems());
+        if (!file.equals("-") && Files.isRegularFile(Path.of(file))) {
+            try (InputFile input = InputFile.open(Path.of(file), null)) {
+                if (!input.packings().isEmpty()) {
+                    problems.add("The file is compressed. Decompress it.");
+                }
+            }
+        }
+        problems.forEach(problem -> warn("a broker would not start with this file: " + Legible.text(problem)));
     }
 
     private boolean isConfirmed(ImportReport preview) throws IOException {

@@ -82,7 +82,7 @@ public final class InputFile implements AutoCloseable {
     }
 
     /** Returns the compression formats of the input, outermost first. */
-    List<String> packings() {
+    public List<String> packings() {
         return List.copyOf(packings);
     }
 

@@ -85,7 +85,8 @@ public final class DefinitionWire {
                 .setCreated(report.created())
                 .setTopics(report.topics())
                 .setPolicies(report.policies())
-                .setDroppedMessages(report.droppedMessages());
+                .setDroppedMessages(report.droppedMessages())
+                .addAllStartProblems(report.startProblems());
         for (ImportReport.Skipped item : report.skipped()) {
             wire.addSkippedBuilder()
                     .setKind(item.kind())
@@ -159,7 +160,8 @@ public final class DefinitionWire {
                 skipped,
                 wire.getTopics(),
                 wire.getPolicies(),
-                wire.getDroppedMessages());
+                wire.getDroppedMessages(),
+                List.copyOf(wire.getStartProblemsList()));
     }
 
     private static QueueDefinition.Kind kind(AmqpQueueInfo wire) {

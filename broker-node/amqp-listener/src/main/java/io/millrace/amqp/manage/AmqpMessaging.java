@@ -13,6 +13,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.manage.Declarations;
+import io.millrace.broker.manage.DefinitionFile;
 import io.millrace.broker.manage.JsonValues;
 import io.millrace.broker.manage.Messaging;
 import io.millrace.broker.manage.QueueMeter;
@@ -82,6 +83,11 @@ public final class AmqpMessaging implements Messaging {
     @Override
     public Declarations preview() {
         return new AmqpMessaging(this, new PreviewedChanges(services));
+    }
+
+    @Override
+    public DefinitionFile.Checks startChecks() {
+        return new DeclarationChecks();
     }
 
     // ---- exchanges

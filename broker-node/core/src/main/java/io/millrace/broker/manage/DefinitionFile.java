@@ -35,6 +35,7 @@ public final class DefinitionFile {
     /** Bounds the heap of the compiled patterns to about 20 MB. */
     private static final int MAX_PATTERN_CHARACTERS = 200_000;
 
+    private static final int MAX_START_PROBLEMS = 100;
     private static final int MAX_KIND_LENGTH = 32;
     private static final int MAX_SHOWN_NAME = 520;
 
@@ -82,6 +83,9 @@ public final class DefinitionFile {
         void queue(QueueDefinition queue);
     }
 
+    /** An invalid field of an item. Its line is found only for a message, because that parses the text again. */
+    private record Problem(Item<?> item, String field, String cause) {}
+
     private DefinitionFile(byte[] json, boolean refusesDuplicates) {
         this.json = json;
         root = new JsonFields(JsonValues.parseObject(json, refusesDuplicates));
@@ -99,7 +103,7 @@ public final class DefinitionFile {
                         items(
                                 "policies",
                                 "policy",
-                                item -> PolicyFormat.policy(PolicyDefinition.Kind.POLICY, item.text("name"), item))
+                                item -> PolicyFormat.imported(PolicyDefinition.Kind.POLICY, item.text("name"), item))
                                 .stream(),
                         items(
                                 "parameters",
@@ -120,17 +124,48 @@ public final class DefinitionFile {
     public static DefinitionFile parseStrictly(byte[] json, Checks checks, int maxBatchBytes) {
         DefinitionFile file = new DefinitionFile(json, true);
         file.checkPatterns();
-        file.checkDistinctNamespaces();
-        file.check(file.vhosts, DefinitionFormat::checkDefaultQueueType);
-        Stream.concat(file.vhosts.stream(), file.contents()).forEach(file::checkVhostName);
         file.forEachOther(item -> {});
-        file.check(file.topics, topic -> TopicFormat.check(topic, maxBatchBytes));
-        file.check(file.exchanges, checks::exchange);
-        file.check(file.queues, checks::queue);
-        file.check(file.policies, policy -> {
-            var unused = StoredPolicy.of(policy);
-        });
+        file.refuse(file.startProblems(checks, maxBatchBytes));
         return file;
+    }
+
+    /** Returns the first reasons for which {@link #parseStrictly} would refuse this file. */
+    List<String> describeStartProblems(Checks checks, int maxBatchBytes) {
+        return Stream.concat(
+                        repeatedKeys().map(key -> "The " + key.title() + " is a duplicate. " + key.value()),
+                        startProblems(checks, maxBatchBytes)
+                                .limit(MAX_START_PROBLEMS)
+                                .map(problem -> "The " + problem.item().title() + " is invalid in line "
+                                        + JsonValues.lineOf(json, path(problem)) + ": "
+                                        + Ascii.truncate(problem.cause(), MAX_SHOWN_NAME, "...")))
+                .limit(MAX_START_PROBLEMS)
+                .toList();
+    }
+
+    /** Returns the keys that their object has twice. The value of each is a sentence about it. */
+    Stream<Item<String>> repeatedKeys() {
+        return JsonValues.repeatedNames(json, MAX_START_PROBLEMS).stream()
+                .map(key -> new Item<>(
+                        key.name(),
+                        0,
+                        "key",
+                        null,
+                        key.name(),
+                        "It is repeated in line " + key.line()
+                                + ", and an import uses only its last value. Merge the values."));
+    }
+
+    private Stream<Problem> startProblems(Checks checks, int maxBatchBytes) {
+        return Streams.concat(
+                mergedNamespaces(),
+                problems(vhosts, DefinitionFormat::checkDefaultQueueType),
+                Stream.concat(vhosts.stream(), contents()).flatMap(DefinitionFile::invalidVhostName),
+                problems(topics, topic -> TopicFormat.check(topic, maxBatchBytes)),
+                problems(exchanges, checks::exchange),
+                problems(queues, checks::queue),
+                problems(policies, policy -> {
+                    var unused = StoredPolicy.of(policy);
+                }));
     }
 
     private <T> List<Item<T>> items(String section, String kind, Function<JsonFields, T> parser) {
@@ -182,45 +217,56 @@ public final class DefinitionFile {
                             + MAX_PATTERN_CHARACTERS
                             + " characters in total, so nothing was imported. Split the file by virtual host.");
         }
-        check(policies, policy -> {
+        refuse(problems(policies, policy -> {
             var unused = new NamePattern(policy.pattern(), false);
-        });
+        }));
     }
 
     /** Refuses virtual hosts such as {@code shop} and {@code /shop}, whose queues would be merged. */
     void checkDistinctNamespaces() {
+        refuse(mergedNamespaces());
+    }
+
+    private Stream<Problem> mergedNamespaces() {
         Map<Namespace, String> names = new HashMap<>();
+        Stream.Builder<Problem> problems = Stream.builder();
         for (Item<String> vhost : vhosts) {
             String other = names.putIfAbsent(Namespace.ofVhost(vhost.name()), vhost.name());
             if (other != null && !other.equals(vhost.name())) {
-                throw invalid(
+                problems.add(new Problem(
                         vhost,
                         "name",
-                        "It maps to the same namespace as '" + other + "'. Rename one of them in the file.");
+                        "It maps to the same namespace as '" + other + "'. Rename one of them in the file."));
             }
         }
+        return problems.build();
     }
 
-    private void checkVhostName(Item<?> item) {
+    private static Stream<Problem> invalidVhostName(Item<?> item) {
         Fault fault =
                 Objects.requireNonNullElse(item.vhost(), Namespace.DEFAULT).nameFault();
-        if (fault != null) {
-            throw invalid(item, "vhost", fault.message());
-        }
+        return fault == null ? Stream.empty() : Stream.of(new Problem(item, "vhost", fault.message()));
     }
 
-    private <T> void check(List<Item<T>> items, Consumer<T> check) {
-        for (Item<T> item : items) {
+    private static <T> Stream<Problem> problems(List<Item<T>> items, Consumer<T> check) {
+        return items.stream().mapMulti((item, problems) -> {
             try {
                 check.accept(item.value());
             } catch (FaultException e) {
-                throw invalid(item, e.fault().resource(), e.fault().message());
+                problems.accept(
+                        new Problem(item, e.fault().resource(), e.fault().message()));
             }
-        }
+        });
     }
 
-    private FaultException invalid(Item<?> item, String field, String cause) {
-        return invalid("The " + item.title(), path(item.section(), item.index(), field), cause);
+    private void refuse(Stream<Problem> problems) {
+        problems.findFirst().ifPresent(first -> {
+            throw invalid("The " + first.item().title(), path(first), first.cause());
+        });
+    }
+
+    private static List<String> path(Problem problem) {
+        return path(problem.item().section(), problem.item().index(), problem.field());
     }
 
     private FaultException invalid(String what, List<String> path, String cause) {

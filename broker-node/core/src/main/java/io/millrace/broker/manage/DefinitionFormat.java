@@ -66,7 +66,7 @@ public final class DefinitionFormat {
     }
 
     static PolicyDefinition operatorPolicy(JsonFields parameter) {
-        return PolicyFormat.policy(
+        return PolicyFormat.imported(
                 PolicyDefinition.Kind.OPERATOR, parameter.text("name"), new JsonFields(parameter.table("value")));
     }
 

@@ -67,7 +67,8 @@ final class DefinitionImport {
         this.declarations = target.mode == Mode.PREVIEW ? messaging.preview() : messaging;
     }
 
-    ImportReport run(TopicDeclarations topics, Policies stored) {
+    ImportReport run(TopicDeclarations topics, Policies stored, List<String> startProblems) {
+        file.repeatedKeys().forEach(key -> skipped.add(key, null, Severity.INCOMPLETE, key.value()));
         file.forEachOther(item -> skipped.add(item, item.vhost(), Severity.NEVER_IMPORTED, item.value()));
         int vhostCount = createNamespaces();
         PolicyImport policies = new PolicyImport(target, skipped, reportMergedVhosts());
@@ -103,7 +104,8 @@ final class DefinitionImport {
                 skipped.list(),
                 topicCount,
                 result.stored(),
-                result.dropped());
+                result.dropped(),
+                startProblems);
     }
 
     private int createNamespaces() {

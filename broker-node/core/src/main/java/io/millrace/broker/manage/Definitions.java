@@ -158,7 +158,12 @@ public record Definitions(
     }
 
     private ImportReport run(ImportTarget target, DefinitionFile file) {
-        return new DefinitionImport(file, target, messaging).run(new TopicDeclarations(topics), policies);
+        List<String> startProblems = target.mode == ImportTarget.Mode.PREVIEW
+                ? file.describeStartProblems(
+                        messaging.startChecks(), topics.limits().maxBatchBytes())
+                : List.of();
+        return new DefinitionImport(file, target, messaging)
+                .run(new TopicDeclarations(topics), policies, startProblems);
     }
 
     private ImportReport run(ImportTarget target, byte[] json) {

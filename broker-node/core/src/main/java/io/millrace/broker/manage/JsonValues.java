@@ -17,10 +17,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -94,6 +98,32 @@ public final class JsonValues {
         return message.startsWith("Invalid UTF-8")
                 ? "the text is not UTF-8, or has a typographic quote or space outside a string. Save it as plain UTF-8 text."
                 : message.replaceFirst("(?s)( \\(for \\w+ starting at | \\(not recognized as one |: enable `).*", "");
+    }
+
+    /** A name that an object has already. */
+    record RepeatedName(String name, int line) {}
+
+    /** Returns the first repeated names in a valid text. */
+    static List<RepeatedName> repeatedNames(byte[] json, int limit) {
+        List<RepeatedName> repeated = new ArrayList<>();
+        Deque<Set<String>> objects = new ArrayDeque<>();
+        try (JsonParser parser = FACTORY.copy().createParser(json)) {
+            for (JsonToken token = parser.nextToken();
+                    token != null && repeated.size() < limit;
+                    token = parser.nextToken()) {
+                if (token == JsonToken.START_OBJECT) {
+                    objects.push(new HashSet<>());
+                } else if (token == JsonToken.END_OBJECT) {
+                    objects.pop();
+                } else if (token == JsonToken.FIELD_NAME && !objects.element().add(parser.currentName())) {
+                    repeated.add(new RepeatedName(
+                            parser.currentName(), parser.currentTokenLocation().getLineNr()));
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("failed to parse a valid text again", e);
+        }
+        return repeated;
     }
 
     /** Returns the line of the value at a path of names and indexes, or else that of the closest value around it. */

@@ -72,4 +72,7 @@ public interface Messaging extends Declarations {
 
     /** Returns declarations that are checked, each as if the earlier ones had been made, but not stored. */
     Declarations preview();
+
+    /** Returns the checks that a starting broker applies to its definitions file. */
+    DefinitionFile.Checks startChecks();
 }

@@ -20,6 +20,18 @@ public final class PolicyFormat {
                 json.table("definition"));
     }
 
+    /** As {@link #policy}, but translates some syntax of RabbitMQ's regular expressions that brokers do not store. */
+    static PolicyDefinition imported(PolicyDefinition.Kind kind, String name, JsonFields json) {
+        PolicyDefinition policy = policy(kind, name, json);
+        return new PolicyDefinition(
+                kind,
+                name,
+                PcreSyntax.translate(policy.pattern()),
+                policy.applyTo(),
+                policy.priority(),
+                policy.definition());
+    }
+
     public static Map<String, @Nullable Object> json(Namespace namespace, PolicyDefinition policy) {
         Map<String, @Nullable Object> json = new HashMap<>();
         json.put("vhost", namespace.vhost());

@@ -14,6 +14,7 @@ import io.millrace.error.FaultException;
 import io.millrace.management.ChangeImpact;
 import io.millrace.management.PolicyDefinition;
 import io.millrace.management.QueueDefinition;
+import io.millrace.text.Quote;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -21,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +65,9 @@ final class PolicyImport {
         for (Collection<Item<PolicyDefinition>> group :
                 Multimaps.index(policies, this::vhost).asMap().values()) {
             List<Item<PolicyDefinition>> items = List.copyOf(group);
+            if (refusesMisspelling(items)) {
+                continue;
+            }
             String obstacle = obstacle(items);
             if (obstacle == null) {
                 storable.add(items);
@@ -70,6 +75,23 @@ final class PolicyImport {
                 items.forEach(item -> planConversion(item, obstacle));
             }
         }
+    }
+
+    /** A policy without its dead-letter exchange, for example, would drop the messages that it was meant to keep. */
+    private boolean refusesMisspelling(List<Item<PolicyDefinition>> items) {
+        for (Item<PolicyDefinition> item : items) {
+            for (String key : item.value().definition().keySet()) {
+                Optional<PolicyKey> meant = PolicyKey.safeguardMeantBy(key);
+                if (meant.isPresent()) {
+                    String reason = "No policy of the virtual host is imported, because the " + item.title()
+                            + " has the unknown key " + Quote.of(key) + ", and could drop messages without it. Write '"
+                            + meant.get().text() + "'.";
+                    items.forEach(each -> report(each, Severity.FAILED, reason));
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     private Namespace vhost(Item<?> item) {
@@ -152,7 +174,8 @@ final class PolicyImport {
         List<Item<PolicyDefinition>> missing = new ArrayList<>();
         for (Item<PolicyDefinition> item : items) {
             Optional<PolicyDefinition> known = admin.get(caller, item.value().kind(), item.name());
-            List<String> ignored = PolicyKey.ignored(item.value().definition());
+            Map<Boolean, List<String>> ignored = PolicyKey.ignored(item.value().definition()).stream()
+                    .collect(Collectors.partitioningBy(PolicyKey::isAccepted));
             if (known.isEmpty()) {
                 missing.add(item);
             } else if (target.mode == Mode.START && !known.get().equals(item.value())) {
@@ -161,12 +184,17 @@ final class PolicyImport {
                         Severity.FAILED,
                         "The policy already exists with different values, and was not changed. To replace it, run 'millrace definitions import'.");
             }
-            if (!ignored.isEmpty()) {
-                report(
-                        item,
-                        Severity.INCOMPLETE,
-                        "These keys have no effect in Millrace: " + String.join(", ", ignored) + ".");
-            }
+            ignored.forEach((isKnown, keys) -> {
+                if (!keys.isEmpty()) {
+                    report(
+                            item,
+                            Severity.INCOMPLETE,
+                            (isKnown
+                                            ? "These keys have no effect in Millrace: "
+                                            : "These keys are unknown, and are not stored: ")
+                                    + String.join(", ", keys) + ".");
+                }
+            });
         }
         List<PolicyDefinition> wanted = definitions(target.mode == Mode.START ? missing : items);
         long dropped = countRemoved(caller.namespace(), policies.planPut(caller, wanted));

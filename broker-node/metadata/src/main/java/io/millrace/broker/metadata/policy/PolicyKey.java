@@ -1,5 +1,6 @@
 package io.millrace.broker.metadata.policy;
 
+import com.google.common.base.Strings;
 import io.millrace.management.EffectivePolicy.Source;
 import io.millrace.management.EffectivePolicy.Value;
 import java.nio.charset.StandardCharsets;
@@ -77,6 +78,31 @@ public enum PolicyKey {
     /** Whether a policy with this key can be stored. */
     public static boolean isAccepted(String key) {
         return find(key).isPresent() || WITHOUT_EFFECT.contains(key);
+    }
+
+    /**
+     * Returns the key that an unknown one is a misspelling of, if that key keeps messages from being dropped. Without it,
+     * the rest of a policy would lose messages.
+     */
+    public static Optional<PolicyKey> safeguardMeantBy(String unknown) {
+        String letters = letters(unknown.replaceFirst("^[xX][-_]", ""));
+        return isAccepted(unknown)
+                ? Optional.empty()
+                : Stream.of(values())
+                        .filter(key -> !key.isLimit() && differsSlightly(letters, letters(key.text)))
+                        .findFirst();
+    }
+
+    private static String letters(String key) {
+        return key.toLowerCase(Locale.ROOT).replaceAll("[^a-z]", "");
+    }
+
+    /** Whether the texts are equal except for at most two adjacent letters. */
+    private static boolean differsSlightly(String first, String second) {
+        int start = Strings.commonPrefix(first, second).length();
+        int end = Strings.commonSuffix(first.substring(start), second.substring(start))
+                .length();
+        return Math.max(first.length(), second.length()) - start - end <= 2;
     }
 
     /** Returns the keys of a definition that have no effect, sorted. */
