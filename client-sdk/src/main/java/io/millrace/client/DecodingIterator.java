@@ -23,11 +23,13 @@ final class DecodingIterator implements Iterator<DecodedRecord> {
     private static final int MAX_RECORD_BYTES = (4 << 20) - 64;
 
     private final UnaryCalls brokers;
+    private final boolean isExact;
     private final ArrayDeque<ConsumerRecord> records;
     private final ArrayDeque<DecodeResponse.Record> results = new ArrayDeque<>();
 
-    DecodingIterator(UnaryCalls brokers, List<ConsumerRecord> records) {
+    DecodingIterator(UnaryCalls brokers, List<ConsumerRecord> records, boolean isExact) {
         this.brokers = brokers;
+        this.isExact = isExact;
         this.records = new ArrayDeque<>(records);
     }
 
@@ -44,14 +46,16 @@ final class DecodingIterator implements Iterator<DecodedRecord> {
                 ConsumerRecord record = records.removeFirst();
                 return new DecodedRecord(record, unsent(record.key()), unsent(record.value()));
             }
-            results.addAll(brokers.call(Unary.of(getDecodeMethod()), request()).getRecordsList());
+            DecodeResponse response = brokers.call(Unary.of(getDecodeMethod()), request());
+            SchemaWire.requireForm(isExact, response.getExact());
+            results.addAll(response.getRecordsList());
         }
         DecodeResponse.Record result = results.removeFirst();
         return new DecodedRecord(records.removeFirst(), data(result.getKey()), data(result.getValue()));
     }
 
     private DecodeRequest request() {
-        DecodeRequest.Builder request = DecodeRequest.newBuilder();
+        DecodeRequest.Builder request = DecodeRequest.newBuilder().setExact(isExact);
         long bytes = 0;
         for (ConsumerRecord record : records) {
             DecodeRequest.Record next = wire(record);
@@ -85,6 +89,9 @@ final class DecodingIterator implements Iterator<DecodedRecord> {
         return wire.getSchemaId() == 0
                 ? null
                 : new DecodedRecord.Data(
-                        wire.getSchemaId(), wire.getProblem().isEmpty() ? wire.getJson() : null, wire.getProblem());
+                        wire.getSchemaId(),
+                        wire.getProblem().isEmpty() ? wire.getJson() : null,
+                        wire.getProblem(),
+                        wire.getTypeName());
     }
 }

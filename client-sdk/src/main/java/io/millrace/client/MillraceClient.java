@@ -220,7 +220,12 @@ public final class MillraceClient implements AutoCloseable {
      * broker as it advances, so it can block and throw a {@link MillraceException}.
      */
     public Iterator<DecodedRecord> decode(List<ConsumerRecord> records) {
-        return new DecodingIterator(calls, records);
+        return new DecodingIterator(calls, records, false);
+    }
+
+    /** As {@link #decode}, in the form that names each union branch and message. {@link Schemas#encodeExact} reads it. */
+    public Iterator<DecodedRecord> decodeExact(List<ConsumerRecord> records) {
+        return new DecodingIterator(calls, records, true);
     }
 
     Interceptors interceptors() {

@@ -152,7 +152,8 @@ record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implement
                     List.copyOf(remaining),
                     searched.getUnparsed().getCount(),
                     searched.getUnparsed().getReason(),
-                    false);
+                    false,
+                    SearchTotals.absentPaths(searched.getUnparsed()));
         }
 
         private State state() {

@@ -1,5 +1,7 @@
 package io.millrace.client;
 
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
 import io.millrace.v1.AdoptSchemasResponse;
 import io.millrace.v1.DescribeSchemaResponse;
 import io.millrace.v1.EncodedValue;
@@ -64,6 +66,18 @@ final class SchemaWire {
 
     static Schemas.Encoded decode(EncodedValue message) {
         return new Schemas.Encoded(
-                message.hasEncoded() ? message.getEncoded().toByteArray() : null, message.getError());
+                message.hasEncoded() ? message.getEncoded().toByteArray() : null,
+                message.getError(),
+                message.getWarning());
+    }
+
+    /** An older broker ignores the request for the exact form, and its result would have another meaning. */
+    static void requireForm(boolean isExactRequested, boolean isExact) {
+        if (isExactRequested && !isExact) {
+            throw Failures.of(Faults.failed(
+                    ErrorCode.UNSUPPORTED_VERSION,
+                    "",
+                    "The broker runs an older release, which lacks the exact form. Upgrade it first."));
+        }
     }
 }

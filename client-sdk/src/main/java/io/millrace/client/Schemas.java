@@ -15,6 +15,7 @@ import io.millrace.v1.CheckSchemaRequest;
 import io.millrace.v1.DeleteSchemaRequest;
 import io.millrace.v1.DescribeSchemaRequest;
 import io.millrace.v1.EncodeValuesRequest;
+import io.millrace.v1.EncodeValuesResponse;
 import io.millrace.v1.ListSubjectsRequest;
 import io.millrace.v1.ListSubjectsResponse;
 import io.millrace.v1.RegisterSchemaRequest;
@@ -70,8 +71,14 @@ public final class Schemas {
     /**
      * @param value the bytes for a record, or null if the JSON does not match the schema
      * @param error the reason why there is no value, or an empty string
+     * @param warning why the JSON could also mean another value, or an empty string
      */
-    public record Encoded(byte @Nullable [] value, String error) {}
+    public record Encoded(byte @Nullable [] value, String error, String warning) {
+        /** Creates a result without a warning. */
+        public Encoded(byte @Nullable [] value, String error) {
+            this(value, error, "");
+        }
+    }
 
     private final UnaryCalls brokers;
 
@@ -156,6 +163,15 @@ public final class Schemas {
      * @param values JSON in UTF-8
      */
     public List<Encoded> encode(int id, @Nullable String message, List<byte[]> values) {
+        return encode(id, message, false, values);
+    }
+
+    /** As {@link #encode}, for values in the form that {@link MillraceClient#decodeExact} returns. They are never ambiguous. */
+    public List<Encoded> encodeExact(int id, List<byte[]> values) {
+        return encode(id, null, true, values);
+    }
+
+    private List<Encoded> encode(int id, @Nullable String message, boolean isExact, List<byte[]> values) {
         List<Encoded> results = new ArrayList<>();
         while (results.size() < values.size()) {
             List<ByteString> batch = firstBatch(values.subList(results.size(), values.size()));
@@ -166,10 +182,11 @@ public final class Schemas {
                         .setId(id)
                         .setMessage(message == null ? "" : message)
                         .addAllValues(batch)
+                        .setExact(isExact)
                         .build();
-                brokers.call(Unary.of(getEncodeValuesMethod()), request)
-                        .getValuesList()
-                        .forEach(value -> results.add(SchemaWire.decode(value)));
+                EncodeValuesResponse response = brokers.call(Unary.of(getEncodeValuesMethod()), request);
+                SchemaWire.requireForm(isExact, response.getExact());
+                response.getValuesList().forEach(value -> results.add(SchemaWire.decode(value)));
             }
         }
         return List.copyOf(results);

@@ -1,5 +1,6 @@
 package io.millrace.client;
 
+import io.millrace.management.wire.SearchTotals;
 import io.millrace.v1.SearchResponse;
 import java.util.List;
 
@@ -13,6 +14,7 @@ import java.util.List;
  * @param unparsedReason the reason for one of them
  * @param comparedBytesOnly whether a broker of an older release has applied a key, text or field condition. It neither finds
  *     nor counts matches in records with a schema, in escaped text, or in fields whose name has a dot
+ * @param absentPaths the paths of the field conditions that none of the compared records has, which suggests a mistake
  */
 public record SearchProgress(
         State state,
@@ -22,9 +24,33 @@ public record SearchProgress(
         List<OffsetRange> remaining,
         long unparsedRecords,
         String unparsedReason,
-        boolean comparedBytesOnly) {
+        boolean comparedBytesOnly,
+        List<String> absentPaths) {
     public SearchProgress {
         remaining = List.copyOf(remaining);
+        absentPaths = List.copyOf(absentPaths);
+    }
+
+    /** Creates the progress of a search without absent paths. */
+    public SearchProgress(
+            State state,
+            long scannedOffsets,
+            long totalOffsets,
+            long scannedBytes,
+            List<OffsetRange> remaining,
+            long unparsedRecords,
+            String unparsedReason,
+            boolean comparedBytesOnly) {
+        this(
+                state,
+                scannedOffsets,
+                totalOffsets,
+                scannedBytes,
+                remaining,
+                unparsedRecords,
+                unparsedReason,
+                comparedBytesOnly,
+                List.of());
     }
 
     /** Creates the progress of a search without unparsed records. */
@@ -58,6 +84,7 @@ public record SearchProgress(
                 wire.getRemainingList().stream().map(OffsetRange::fromWire).toList(),
                 wire.getUnparsed().getCount(),
                 wire.getUnparsed().getReason(),
-                comparedBytesOnly);
+                comparedBytesOnly,
+                SearchTotals.absentPaths(wire.getUnparsed()));
     }
 }

@@ -47,6 +47,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -253,7 +254,8 @@ final class DecodingTest {
                     catchUps.incrementAndGet();
                     return current;
                 },
-                false);
+                Runnable::run,
+                () -> false);
         assertThatThrownBy(() -> decoder.value(later)).isInstanceOf(DecodingPausedException.class);
         current.complete(registry.read(Caller.BROKER));
         assertThat(Objects.requireNonNull(decoder.value(later)).json()).isEqualTo("true".getBytes(UTF_8));
@@ -289,5 +291,15 @@ final class DecodingTest {
                     .addRules(List.of(SecuredBroker.rule("ann", Access.Operation.READ, Access.Kind.TOPIC, topic)));
             assertThat(values(ann, records)).containsExactly(JSON);
         }
+    }
+
+    @Test
+    void aCancelledCallDecodesNothingMore() throws Exception {
+        byte[] order = order();
+        AtomicBoolean isCancelled = new AtomicBoolean();
+        RecordDecoder decoder = new RecordDecoder(registry, Caller.BROKER, true, isCancelled::get);
+        assertThat(Objects.requireNonNull(decoder.value(order)).typeName()).isEqualTo("Order");
+        isCancelled.set(true);
+        assertThatThrownBy(() -> decoder.value(order)).hasMessageContaining("has ended");
     }
 }

@@ -5,10 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.NumberedSchemas;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
 import io.millrace.client.Schemas;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.testing.FullStage;
@@ -193,5 +196,79 @@ final class SchemaCommandsTest {
                 input, command.replace("order.avsc", file.toString()).split(" ", -1));
         assertThat(run.exitCode()).as("%s: %s", command, run).isEqualTo(exitCode);
         return run.out() + run.err();
+    }
+
+    @Test
+    void theExactFormKeepsTheTypeOfARecordAndTheReadableOneWarns() {
+        run(
+                0,
+                "schema register events - --type protobuf",
+                "syntax = 'proto3'; package shop; message Created { string id = 1; } message Deleted { string id = 1; }");
+        run(0, "produce orders --schema events --message Deleted", "{\"id\":\"7\"}");
+        String exact = run(0, "consume orders --from start --exact --quiet");
+        String readable = run(0, "consume orders --from start --decode --quiet");
+
+        assertThat(run(0, "produce orders --schema events --exact", exact)).doesNotContain("warning");
+        assertThat(run(0, "produce orders --schema events", readable))
+                .contains("warning: (stdin):1 is ambiguous", "shop.Deleted", "1 ambiguous line");
+        assertThat(run(0, "consume orders --from start --exact --quiet"))
+                .isEqualTo(exact + exact + exact.replace("Deleted", "Created"));
+        assertThat(run(0, "search orders --field @type=Deleted")).contains("found 2 records");
+        run(2, "produce orders --exact");
+    }
+
+    @Test
+    void aStringInAUnionIsNotMistakenForANumber() {
+        run(0, "schema register mixed - --type avro", "[\"string\",\"long\"]");
+        run(0, "produce orders --schema mixed", "\"17\"");
+
+        assertThat(run(0, "consume orders --from start --decode --quiet")).contains("warning", "--exact");
+        assertThat(run(0, "consume orders --from start --exact --quiet")).isEqualTo("{\"string\":\"17\"}\n");
+    }
+
+    @Test
+    void aSearchNamesAPathThatNoRecordHas() {
+        run(0, PRODUCE, TEA);
+
+        assertThat(run(0, "search orders --field item=milk --field cuont=2"))
+                .contains("has the field cuont")
+                .doesNotContain("field item");
+    }
+
+    @Test
+    void anErasureDoesNotPassOverAKeyWithASchema() {
+        run(0, "schema register orders-key - --type avro", "\"string\"");
+        send(0, new byte[] {0, 0, 0, 0, 2, 6, 'a', 'd', 'a'}, new byte[1]);
+        String advice = "topic erase orders --key-format base64 --key AAAAAAIGYWRh --yes";
+
+        assertThat(run(5, "topic erase orders --key ada --yes")).contains(advice);
+        assertThat(run(0, advice)).contains("erased 1 record");
+        run(0, "topic erase orders --key ada --yes");
+    }
+
+    @Test
+    void aNewRegistrySkipsIdsOnlyIfRecordsHaveSome() {
+        run(0, "topic alter orders --partitions 3");
+        send(0, new byte[] {0, 0, 1, 2, 3, 4, 5, 6}, TEA.getBytes(UTF_8));
+        assertThat(firstIdOfNewRegistry()).isOne();
+
+        send(2, new byte[1], new byte[] {0, 0, 0, 0, 1, 0, 0});
+        assertThat(firstIdOfNewRegistry()).isGreaterThan(100_000);
+    }
+
+    private int firstIdOfNewRegistry() {
+        run(0, "topic alter _schemas --set schemas.owner=none");
+        run(0, "topic delete _schemas --yes");
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.port("grpc"))) {
+            return NumberedSchemas.register(client, "weather", 1);
+        }
+    }
+
+    private void send(int partition, byte[] key, byte[] value) {
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.port("grpc"));
+                Producer producer = client.newProducer()) {
+            producer.send(new ProducerRecord("orders", partition, null, key, value, List.of()))
+                    .join();
+        }
     }
 }

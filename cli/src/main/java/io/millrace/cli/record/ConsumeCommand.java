@@ -155,6 +155,12 @@ public final class ConsumeCommand extends ClientCommand {
                     "Print keys and values that have a schema as JSON. Those that cannot be decoded are printed unchanged, with a warning.")
     private boolean decodes;
 
+    @Option(
+            names = "--exact",
+            description =
+                    "As --decode, in a form that names each union branch and Protobuf message. 'produce --exact' reads it without loss.")
+    private boolean isExact;
+
     @Option(names = "--follow", description = "Keep waiting for new records until Ctrl-C is pressed.")
     private boolean follow;
 
@@ -242,9 +248,14 @@ public final class ConsumeCommand extends ClientCommand {
             RecordSource source = follow ? WatchedSource.of(polled, consumer, terminal) : polled;
             ConsumeRun run = new ConsumeRun(
                     terminal,
-                    decodes
+                    decodes || isExact
                             ? new DecodedSource(
-                                    source, new Decoding(client, terminal, Decoding.Mode.FOR_SCRIPTS), any -> true)
+                                    source,
+                                    new Decoding(
+                                            client,
+                                            terminal,
+                                            isExact ? Decoding.Mode.EXACT : Decoding.Mode.FOR_SCRIPTS),
+                                    any -> true)
                             : source,
                     terminal.outIsTerminal() ? RecordFormat.legible(recordFormat()) : recordFormat(),
                     limit);

@@ -23,11 +23,26 @@ final class EncodingOptions {
             description = "Protobuf message, such as shop.Order. Default: the first one in the schema.")
     private @Nullable String message;
 
+    @Option(
+            names = "--exact",
+            description =
+                    "Read the values as 'consume --exact' prints them. For Avro, that is its standard JSON encoding.")
+    private boolean isExact;
+
+    boolean isExact() {
+        return isExact;
+    }
+
     /** Returns why the options are invalid, or null if they are valid. */
     @Nullable
     String problem() {
         if (subject == null && (version != null || message != null)) {
             return "--schema-version and --message require --schema";
+        }
+        if (isExact && (subject == null || message != null)) {
+            return subject == null
+                    ? "--exact requires --schema"
+                    : "with --exact, each value names its message, so omit --message";
         }
         return version != null && version < 1 ? "--schema-version must be 1 or more, not " + version : null;
     }
@@ -45,6 +60,7 @@ final class EncodingOptions {
                     "--message requires a Protobuf schema, but " + subject + " has the type "
                             + found.schema().type());
         }
-        return new ValueEncoder(values -> schemas.encode(found.id(), message, values));
+        return new ValueEncoder(values ->
+                isExact ? schemas.encodeExact(found.id(), values) : schemas.encode(found.id(), message, values));
     }
 }

@@ -202,7 +202,9 @@ public final class ProduceCommand extends ClientCommand {
             RecordParser parser = format == InputFormat.LINES
                     ? new LinesParser(template, separator)
                     : new NdjsonParser(template, keyPointer, timePointer, zone.zone());
-            return new InputOpener(format, template, parser, separator, Math.toIntExact(maxLineBytes));
+            // Detection would split a value that is an array into several records.
+            InputFormat effective = schema.isExact() && format == InputFormat.AUTO ? InputFormat.NDJSON : format;
+            return new InputOpener(effective, template, parser, separator, Math.toIntExact(maxLineBytes));
         } catch (IllegalArgumentException e) {
             throw usage(String.valueOf(e.getMessage()));
         }

@@ -90,7 +90,8 @@ public final class SearchCommand extends ClientCommand {
     @Option(
             names = "--field",
             paramLabel = "PATH[=VALUE]",
-            description = "Required JSON field, such as customer.id=17 or /customer/id=17. May be repeated.")
+            description =
+                    "Required JSON field, such as customer.id=17, items.*.sku=A-12 or /customer/id=17. @type=NAME selects an Avro or Protobuf type. May be repeated.")
     private List<String> fields = new ArrayList<>();
 
     @Option(

@@ -66,6 +66,10 @@ final class SearchRun {
                     .println("skipped " + Figures.count(end.unparsedRecords(), "record")
                             + " that could not be parsed, for example: " + Legible.text(end.unparsedReason()));
         }
+        for (String path : end.absentPaths()) {
+            terminal.err()
+                    .println("none of the compared records has the field " + Legible.text(path) + "; check its path");
+        }
         if (end.comparedBytesOnly()) {
             terminal.err()
                     .println(

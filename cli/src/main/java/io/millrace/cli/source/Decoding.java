@@ -34,7 +34,12 @@ public final class Decoding {
         OFF,
         /** Data that cannot be decoded stays as it is stored, and the reason goes to standard error. */
         FOR_SCRIPTS,
-        /** Data that cannot be decoded is followed by the reason. The output continues if no broker can decode. */
+        /** As {@link #FOR_SCRIPTS}, in the form without loss. A string keeps its quotes. */
+        EXACT,
+        /**
+         * Data that cannot be decoded is followed by the reason, and on a terminal a value is followed by its type. The
+         * output continues if no broker can decode.
+         */
         FOR_READING
     }
 
@@ -44,6 +49,7 @@ public final class Decoding {
     private Iterator<DecodedRecord> decoded = Collections.emptyIterator();
     private Mode mode;
     private long failures;
+    private boolean hasMisleadingString;
 
     public Decoding(MillraceClient client, Terminal terminal, Mode mode) {
         this.client = client;
@@ -88,7 +94,7 @@ public final class Decoding {
 
     private static byte @Nullable [] content(byte @Nullable [] stored, DecodedRecord.@Nullable Data data) {
         String json = data == null ? null : data.json();
-        return json == null ? stored : (json.startsWith("\"") ? unquoted(json) : json).getBytes(UTF_8);
+        return json == null ? stored : unquoted(json).getBytes(UTF_8);
     }
 
     private static ConsumerRecord with(ConsumerRecord record, byte @Nullable [] key, byte @Nullable [] value) {
@@ -105,7 +111,8 @@ public final class Decoding {
 
     private DecodedRecord decodeNext() {
         if (!decoded.hasNext()) {
-            decoded = client.decode(List.copyOf(pending));
+            decoded =
+                    mode == Mode.EXACT ? client.decodeExact(List.copyOf(pending)) : client.decode(List.copyOf(pending));
         }
         try {
             return decoded.next();
@@ -136,8 +143,13 @@ public final class Decoding {
 
     private byte @Nullable [] printed(
             ConsumerRecord record, String part, byte @Nullable [] stored, DecodedRecord.@Nullable Data data) {
-        if (stored == null || data == null || data.json() != null) {
-            return content(stored, data);
+        if (stored == null || data == null) {
+            return stored;
+        }
+        String json = data.json();
+        if (json != null) {
+            return printed(record, json, part.equals("value") ? data.typeName() : "")
+                    .getBytes(UTF_8);
         }
         if (mode == Mode.FOR_READING) {
             return (Legible.bytes(stored) + " (" + data.problem() + ")").getBytes(UTF_8);
@@ -154,7 +166,36 @@ public final class Decoding {
         return stored;
     }
 
+    private String printed(ConsumerRecord record, String json, String typeName) {
+        String text = mode == Mode.EXACT ? json : unquoted(json);
+        if (mode == Mode.FOR_READING) {
+            return typeName.isEmpty() || !terminal.outIsTerminal() ? text : text + " (" + typeName + ")";
+        }
+        // Only a branch of a union is a string that has a type name.
+        if (!hasMisleadingString && !typeName.isEmpty() && !text.equals(json) && isJson(text)) {
+            hasMisleadingString = true;
+            terminal.err()
+                    .println(
+                            "millrace: warning: the value at offset " + record.offset() + " of "
+                                    + record.topicPartition()
+                                    + " is a string, but looks like another JSON value; to copy records, use 'consume --exact'");
+        }
+        return text;
+    }
+
+    private static boolean isJson(String text) {
+        try (JsonParser parser = JSON.createParser(text)) {
+            return parser.nextToken() != null && parser.skipChildren().nextToken() == null;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Returns the content of a string, or else the JSON itself. */
     private static String unquoted(String json) {
+        if (!json.startsWith("\"")) {
+            return json;
+        }
         try (JsonParser parser = JSON.createParser(json)) {
             return parser.nextTextValue();
         } catch (IOException e) {

@@ -9,12 +9,19 @@ import io.millrace.cli.output.Progress;
 import io.millrace.cli.output.Table;
 import io.millrace.client.ErasureReceipt;
 import io.millrace.client.MillraceClient;
+import io.millrace.client.MillraceException;
+import io.millrace.client.SearchProgress;
 import io.millrace.client.TopicPartition;
 import io.millrace.text.Utf8Text;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,6 +45,9 @@ import picocli.CommandLine.Parameters;
             "  millrace topic erase customers --key 4711",
             "  millrace topic erase accounts --key 4711 --key-format long --yes",
             "  millrace topic erase customers --partition 3 --offset 1048576 --yes",
+            "",
+            "If no key has these bytes, but one with a schema decodes to them, the command prints how to erase it,"
+                    + " and the exit code is 5.",
             "",
             "An offline broker erases the records when it comes back online. In that case, the"
                     + " receipt lists the broker and the exit code is 4. It is safe to run the command again.",
@@ -117,6 +127,7 @@ final class TopicEraseCommand extends ListingCommand {
                 throw new CliException(
                         ExitCode.USAGE, "nothing was erased, because the key is not UTF-8 text. Pass it as UTF-8.");
             }
+            requireNoEncodedKey(client, Objects.requireNonNull(keyBytes));
             printError("millrace: no records match this key; they may already have been erased."
                     + " For an integer key, or one with a schema, use --key-format.");
         }
@@ -124,6 +135,35 @@ final class TopicEraseCommand extends ListingCommand {
         return receipt.isComplete() && (backups == null || backups.keptBy().isEmpty())
                 ? ExitCode.OK
                 : ExitCode.UNAVAILABLE;
+    }
+
+    /** A search also finds the keys that decode to the text. Their records must not seem to be erased. */
+    private void requireNoEncodedKey(MillraceClient client, byte[] text) {
+        Set<String> keys = new TreeSet<>();
+        try {
+            if (client.schemas().list().isEmpty()) {
+                return;
+            }
+            SearchProgress end = client.search(name).key(text).run(record -> {
+                if (record.key() != null && !Arrays.equals(record.key(), text)) {
+                    keys.add(Base64.getEncoder().encodeToString(record.key()));
+                }
+            });
+            if (keys.isEmpty() && end.state() != SearchProgress.State.COMPLETE) {
+                printError("millrace: could not check all records for keys with a schema; use 'millrace search --key'");
+            }
+        } catch (MillraceException e) {
+            printError("millrace: could not check for keys with a schema: " + e.getMessage());
+        }
+        if (!keys.isEmpty()) {
+            throw new CliException(
+                    ExitCode.REFUSED,
+                    "records with this key remain, because it is stored with a schema. Erase them as follows, and repeat this command:"
+                            + keys.stream()
+                                    .map(one -> "\n  millrace topic erase " + name + " --key-format base64 --key " + one
+                                            + " --yes")
+                                    .collect(Collectors.joining()));
+        }
     }
 
     private static double done(int some, int all) {

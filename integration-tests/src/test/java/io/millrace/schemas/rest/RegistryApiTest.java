@@ -471,4 +471,40 @@ final class RegistryApiTest {
         }
         return released;
     }
+
+    @Test
+    void theSettingNormalizeAppliesToLookupsAndKeepsTheLevel() {
+        String other = schema("{'type':'int','b':1,'a':1}");
+        api.expect("PUT /config/s {'normalize':true}", "{'normalize':true}");
+        api.ok("PUT /config/s {'compatibility':'FULL'}");
+        api.expect("GET /config/s", "{'compatibilityLevel':'FULL','normalize':true}");
+        api.register("s", schema("{'type':'int','a':1,'b':1}"));
+        assertThat(api.ok("POST /subjects/s " + other)).contains("\"version\":1");
+
+        api.ok("PUT /config/s {'normalize':false}");
+        api.expect("GET /config/s", "{'compatibilityLevel':'FULL','normalize':false}");
+        api.refused("POST /subjects/s " + other, 40403);
+    }
+
+    @Test
+    void anEmptyTopicWithoutSettingsIsTakenOver() {
+        createForeignTopic(Map.of());
+        api.expect("GET /mode", "{'mode':'READWRITE'}");
+        assertThat(api.register("s", fixed(1))).isOne();
+    }
+
+    @Test
+    void anEmptyTopicThatAnotherRegistryHasCreatedIsNot() {
+        createForeignTopic(Map.of("cleanup.policy", "compact"));
+        api.refused("POST /subjects/s/versions " + fixed(1), 42205, "millrace schema adopt");
+    }
+
+    @Test
+    void aRefusalNamesTheMissingRule() throws IOException {
+        user(Access.Operation.WRITE, "orders")
+                .refused(
+                        "POST /subjects/common.proto/versions " + fixed(1),
+                        40301,
+                        "WRITE permission on topic common.proto");
+    }
 }

@@ -6,6 +6,11 @@ import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.util.BitSet;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Tests one field of JSON values. It parses a value only as far as necessary, and builds no tree. Immutable. */
@@ -18,35 +23,64 @@ public final class FieldPattern {
     /** The result for one value. */
     public enum Result {
         MATCH,
+        /** The field has another value. */
         MISMATCH,
+        /** The value has no such field. */
+        ABSENT,
         NOT_JSON
     }
 
     /** This separates the names of a JSON Pointer, so that they never match a part of a name with dots. */
     private static final char EXACT_SEPARATOR = '\0';
 
+    private static final String WILDCARD = "*";
+
+    /** An index, a quoted name or a wildcard in brackets, as JSONPath and jq write them. */
+    private static final Pattern BRACKETS = Pattern.compile("\\.?\\[(?:(\\d+)|'([^']*)'|\"([^\"]*)\"|\\*?)]");
+
     /** The names and indexes, each followed by the separator. */
     private final String path;
 
     private final char separator;
 
-    /** Whether several fields can have the path, as those of {@code {"a.b":1,"a":{"b":2}}} do. */
+    /** Whether several fields of an object can have the path, as those of {@code {"a.b":1,"a":{"b":2}}} do. */
     private final boolean isAmbiguous;
+
+    /** The meaning of a path that has the syntax of JSONPath. The path itself may still be the name of a field. */
+    private final @Nullable FieldPattern translated;
 
     private final @Nullable String expected;
     private final @Nullable BigDecimal expectedNumber;
+    private final @Nullable TimeValue expectedTime;
 
     /**
-     * @param path a JSON Pointer, or names and indexes separated by dots
+     * @param path a JSON Pointer, or names and indexes separated by dots. In the second form, a missing index matches
+     *     any element. In both, {@code *} matches any name or index
      * @param expected the value of the field, or null for any value
      */
     public FieldPattern(String path, @Nullable String expected) {
-        boolean isPointer = path.startsWith("/");
+        this(path, expected, path.startsWith("/"), true);
+    }
+
+    private FieldPattern(String path, @Nullable String expected, boolean isPointer, boolean translates) {
+        String dotted = translates && !isPointer ? withDots(path) : path;
         this.separator = isPointer ? EXACT_SEPARATOR : '.';
         this.path = isPointer ? names(JsonPointer.compile(path)) : path + separator;
-        this.isAmbiguous = !isPointer && path.contains(".");
+        this.isAmbiguous = path.contains(WILDCARD) || (!isPointer && path.contains("."));
+        this.translated = dotted.equals(path) ? null : new FieldPattern(dotted, expected, false, false);
         this.expected = expected;
         this.expectedNumber = expected == null ? null : number(expected);
+        this.expectedTime = expected == null ? null : TimeValue.parse(expected);
+    }
+
+    private static String withDots(String path) {
+        return BRACKETS.matcher(path)
+                .replaceAll(part -> Matcher.quoteReplacement("."
+                        + Stream.of(part.group(1), part.group(2), part.group(3))
+                                .filter(Objects::nonNull)
+                                .findFirst()
+                                .orElse(WILDCARD)))
+                .replaceFirst("^\\$?\\.", "");
     }
 
     private static String names(JsonPointer pointer) {
@@ -69,9 +103,16 @@ public final class FieldPattern {
         if (!startsContainer(value)) {
             return Result.NOT_JSON;
         }
+        Result other = translated == null ? Result.ABSENT : translated.test(value);
+        if (other == Result.MATCH) {
+            return other;
+        }
         try (JsonParser json = JSON.createParser(value)) {
             json.nextToken();
-            return matches(json, 0) ? Result.MATCH : Result.MISMATCH;
+            BitSet start = new BitSet();
+            start.set(0);
+            Result own = search(json, start);
+            return own == Result.ABSENT ? other : own;
         } catch (IOException | NumberFormatException e) {
             return Result.NOT_JSON;
         }
@@ -87,35 +128,86 @@ public final class FieldPattern {
         return false;
     }
 
-    /** Whether the value at which the parser is has the part of the path that begins at an index. */
-    private boolean matches(JsonParser json, int from) throws IOException {
-        if (from == path.length()) {
-            return isExpected(json);
+    /**
+     * Searches the value at which the parser is.
+     *
+     * @param rests the indexes in the path at which the part that applies to this value can begin
+     */
+    private Result search(JsonParser json, BitSet rests) throws IOException {
+        boolean isReached = rests.get(path.length());
+        if (isReached && isExpected(json)) {
+            return Result.MATCH;
         }
+        Result result = isReached ? Result.MISMATCH : Result.ABSENT;
         if (!json.currentToken().isStructStart()) {
-            return false;
+            return result;
         }
         boolean isArray = json.currentToken() == JsonToken.START_ARRAY;
+        BitSet next = new BitSet();
         for (int index = 0; !json.nextValue().isStructEnd(); index++) {
-            String name = isArray ? Integer.toString(index) : json.currentName();
-            int end = from + name.length();
-            if (end < path.length() && path.charAt(end) == separator && path.startsWith(name, from)) {
-                boolean isFound = matches(json, end + 1);
-                if (isFound || !isAmbiguous) {
-                    return isFound;
-                }
+            advance(rests, isArray ? Integer.toString(index) : json.currentName(), isArray, next);
+            if (next.isEmpty()) {
+                json.skipChildren();
+                continue;
             }
-            json.skipChildren();
+            Result inner = search(json, next);
+            // The only field with the name decides, and no array around it has further elements.
+            if (inner == Result.MATCH || (!isAmbiguous && !isArray && isTopLevel(json))) {
+                return inner;
+            }
+            result = inner == Result.ABSENT ? result : inner;
         }
-        return false;
+        return result;
+    }
+
+    private static boolean isTopLevel(JsonParser json) {
+        return json.getParsingContext().getParent().inRoot();
+    }
+
+    /** Sets the parts of the path that apply to the child with a name or index. */
+    private void advance(BitSet rests, String name, boolean isElement, BitSet next) {
+        next.clear();
+        for (int from = rests.nextSetBit(0); from >= 0; from = rests.nextSetBit(from + 1)) {
+            if (continuesWith(from, name)) {
+                next.set(from + name.length() + 1);
+            }
+            if (continuesWith(from, WILDCARD)) {
+                next.set(from + WILDCARD.length() + 1);
+            } else if (isElement && separator != EXACT_SEPARATOR && !continuesWithIndex(from)) {
+                next.set(from);
+            }
+        }
+    }
+
+    private boolean continuesWith(int from, String name) {
+        int end = from + name.length();
+        return end < path.length() && path.charAt(end) == separator && path.startsWith(name, from);
+    }
+
+    private boolean continuesWithIndex(int from) {
+        int end = from;
+        while (end < path.length() && Character.isDigit(path.charAt(end))) {
+            end++;
+        }
+        return end > from && path.charAt(end) == separator;
     }
 
     private boolean isExpected(JsonParser json) throws IOException {
         if (expected == null) {
             return true;
         }
-        return json.currentToken().isNumeric()
-                ? expectedNumber != null && expectedNumber.compareTo(json.getDecimalValue()) == 0
-                : json.currentToken().isScalarValue() && expected.equals(json.getText());
+        if (json.currentToken().isNumeric()) {
+            return (expectedNumber != null && expectedNumber.compareTo(json.getDecimalValue()) == 0)
+                    || (expectedTime != null && expectedTime.isStoredAs(json.getDecimalValue()));
+        }
+        return json.currentToken().isScalarValue()
+                && (expected.equals(json.getText()) || isExpectedTime(json.getText()));
+    }
+
+    private boolean isExpectedTime(String text) {
+        TimeValue time = expectedTime == null && expectedNumber == null ? null : TimeValue.parse(text);
+        return time != null
+                && ((expectedTime != null && time.isSameAs(expectedTime))
+                        || (expectedNumber != null && time.isStoredAs(expectedNumber)));
     }
 }

@@ -50,10 +50,42 @@ final class SearchPatternsTest {
             a.b   |                  | {"a.bc":1,"a":{},"b":1}           | false
             /a/b  |                  | {"a.b":1,"a/b":1}                 | false
             /a.b  |                  | {"a":{"b":1}}                     | false
+            a.*.c | 2                | {"a":[{"c":1},{"c":2}]}           | true
+            a.c   | 2                | {"a":[{"c":1},[{"c":2}]]}         | true
+            c     | 2                | [{"c":1},{"c":2}]                 | true
+            /a/*/c | 2               | {"a":{"x":{"c":1},"y":{"c":2}}}   | true
+            /a/c  | 2                | {"a":[{"c":2}]}                   | false
+            a     | y                | {"a":["x","y"]}                   | true
+            a.0   | 5                | {"a":[[1],[5]]}                   | false
+            a.0.c | 2                | {"a":[{"c":1},{"c":2}]}           | false
+            $.a   | 1                | {"a":1}                           | true
+            $.a   | 1                | {"$":{"a":1}}                     | true
+            .a[]  | 1                | {"a":[0,1]}                       | true
+            a[1].c | 2               | {"a":[{"c":1},{"c":2}]}           | true
+            $['a'][*].c | 2          | {"a":[{"c":1},{"c":2}]}           | true
+            a[1]  | 2                | {"a[1]":2}                        | true
+            t | 2024-05-01T10:00:00.000Z  | {"t":"2024-05-01T10:00:00Z"}  | true
+            t | 2024-05-01 12:00+0200     | {"t":"2024-05-01T10:00:00Z"}  | true
+            t | 2024-05-01T12:00:00Z      | {"t":"2024-05-01T10:00:00Z"}  | false
+            t | 2024-05-01T10:00:00.001Z  | {"t":"2024-05-01T10:00:00Z"}  | false
+            t | 2024-13-01T10:00:00Z      | {"t":"2024-05-01T10:00:00Z"}  | false
+            t | 1714557600000             | {"t":"2024-05-01T10:00:00Z"}  | true
+            t | 1714557600001             | {"t":"2024-05-01T10:00:00Z"}  | false
+            t | 2024-05-01T10:00:00Z      | {"t":1714557600000000}        | true
+            t | 19844                     | {"t":"2024-05-01"}            | true
+            t | 10:00                     | {"t":"10:00:00"}              | true
+            t | 1e999999999               | {"t":"10:00:00"}              | false
             """)
     void comparesOneField(String path, @Nullable String expected, String json, boolean isFound) {
         assertThat(new FieldPattern(path, expected).test(json.getBytes(UTF_8)) == FieldPattern.Result.MATCH)
                 .isEqualTo(isFound);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a.c, MISMATCH", "$.a[0].c, MISMATCH", "a.d, ABSENT", "c, ABSENT", "a.1, ABSENT"})
+    void anAbsentFieldDiffersFromAnotherValue(String path, FieldPattern.Result result) {
+        assertThat(new FieldPattern(path, "2").test("{\"a\":[{\"c\":1}]}".getBytes(UTF_8)))
+                .isEqualTo(result);
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.broker.login.UnreadyClients;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.Placement;
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.topic.Topics;
@@ -237,7 +238,8 @@ record Metadata(KafkaCore core) implements Api.Handler<MetadataRequestData> {
         Map<String, Fault> faults = new HashMap<>(ExpectedTopics.faults(core.core(), call.caller(), names));
         List<Topics.Request> missing = names.stream()
                 .filter(name -> !faults.containsKey(name))
-                .map(name -> new Topics.Request(name, partitions, 0, Placement.MODULO, Map.of(), ""))
+                .map(name -> new Topics.Request(
+                        name, name.equals(SchemasTopic.NAME) ? 1 : partitions, 0, Placement.MODULO, Map.of(), ""))
                 .toList();
         List<ItemResult<Topic>> results =
                 core.core().topics().createAll(call.caller(), missing, false, core.deadline(0));

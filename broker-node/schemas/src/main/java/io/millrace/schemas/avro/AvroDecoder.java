@@ -8,20 +8,25 @@ import io.millrace.schemas.format.StrictUtf8;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import org.apache.avro.LogicalType;
-import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
 import org.jspecify.annotations.Nullable;
 
-/** Streams one payload to JSON. Unlike the library's reader, it checks each length before it allocates. */
+/**
+ * Streams one payload to JSON. Unlike the library's reader, it checks each length before it allocates. The exact form is
+ * Avro's JSON encoding.
+ */
 final class AvroDecoder {
     private final ByteBuffer in;
     private final JsonGenerator json;
     private final Budget budget;
+    private final boolean isExact;
 
-    AvroDecoder(ByteBuffer payload, JsonGenerator json) {
+    AvroDecoder(ByteBuffer payload, JsonGenerator json, boolean isExact) {
+        this.isExact = isExact;
         this.in = payload.slice().order(ByteOrder.LITTLE_ENDIAN);
         this.json = json;
         // Nulls and empty records occupy no bytes, so the end of the payload does not limit their number.
@@ -29,15 +34,20 @@ final class AvroDecoder {
                 10_000 + 100L * in.remaining(), SchemaLimits.MAX_DEPTH, "the record has too many values for its size");
     }
 
-    void decode(Schema schema) throws IOException {
+    /** Returns the name of the record or the union branch at the top level, or an empty string. */
+    String decode(Schema schema) throws IOException {
+        String name = schema.getType() == Schema.Type.RECORD ? schema.getFullName() : "";
         if (AvroSchema.hasRawPayload(schema)) {
             binary(schema, bytes(in.remaining()));
+        } else if (schema.isUnion()) {
+            name = branch(schema).getFullName();
         } else {
             value(schema);
         }
         if (in.hasRemaining()) {
             throw new ProblemException("the value ends after " + in.position() + " of " + in.limit() + " bytes");
         }
+        return name;
     }
 
     private void value(Schema schema) throws IOException {
@@ -52,10 +62,24 @@ final class AvroDecoder {
             case BYTES -> binary(schema, bytes(varint(Long.SIZE)));
             case FIXED -> binary(schema, bytes(schema.getFixedSize()));
             case ENUM -> json.writeString(choose(schema.getEnumSymbols(), "enum index"));
-            case UNION -> value(choose(schema.getTypes(), "union index"));
+            case UNION -> branch(schema);
             case RECORD, MAP -> object(schema);
             case ARRAY -> array(schema.getElementType());
         }
+    }
+
+    /** Writes the value of a union, and returns its type. */
+    private Schema branch(Schema union) throws IOException {
+        Schema branch = choose(union.getTypes(), "union index");
+        if (isExact && branch.getType() != Schema.Type.NULL) {
+            json.writeStartObject();
+            json.writeFieldName(branch.getFullName());
+            value(branch);
+            json.writeEndObject();
+        } else {
+            value(branch);
+        }
+        return branch;
     }
 
     private void object(Schema schema) throws IOException {
@@ -109,7 +133,7 @@ final class AvroDecoder {
     }
 
     private void integer(@Nullable LogicalType type, long value) throws IOException {
-        String time = type == null ? null : LogicalValues.formatTime(type.getName(), value);
+        String time = type == null || isExact ? null : LogicalValues.formatTime(type.getName(), value);
         if (time == null) {
             json.writeNumber(value);
         } else {
@@ -118,8 +142,15 @@ final class AvroDecoder {
     }
 
     private void binary(Schema schema, byte[] bytes) throws IOException {
-        if (schema.getLogicalType() instanceof LogicalTypes.Decimal decimal) {
-            json.writeNumber(LogicalValues.formatDecimal(decimal, bytes));
+        if (isExact) {
+            json.writeString(new String(bytes, StandardCharsets.ISO_8859_1));
+            return;
+        }
+        String number = LogicalValues.formatNumber(schema, bytes);
+        if (number != null) {
+            json.writeNumber(number);
+        } else if (LogicalValues.isUuid(schema)) {
+            json.writeString(LogicalValues.formatUuid(bytes));
         } else {
             json.writeString(Base64.getEncoder().encodeToString(bytes));
         }

@@ -3,7 +3,9 @@ package io.millrace.schemas.avro;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.collect.Lists;
 import io.millrace.schemas.format.Budget;
+import io.millrace.schemas.format.InvalidDataException;
 import io.millrace.schemas.format.JsonText;
+import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.ProblemException;
 import io.millrace.schemas.format.SchemaLimits;
 import io.millrace.schemas.format.StrictUtf8;
@@ -13,6 +15,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.avro.LogicalTypes;
@@ -20,9 +23,27 @@ import org.apache.avro.Schema;
 import org.apache.avro.io.BinaryEncoder;
 import org.apache.avro.io.EncoderFactory;
 import org.apache.avro.util.internal.Accessor;
+import org.jspecify.annotations.Nullable;
 
-/** Encodes the JSON that {@link AvroDecoder} writes, or a default, which has Latin-1 for bytes and no logical types. */
-record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDefault) {
+/**
+ * Encodes the JSON that {@link AvroDecoder} writes, or a default.
+ *
+ * @param ambiguity receives the choices that the JSON leaves open, or is null if they are of no interest
+ */
+record AvroEncoder(
+        Output bytes,
+        BinaryEncoder out,
+        Budget budget,
+        Form form,
+        @Nullable Ambiguity ambiguity) {
+    enum Form {
+        READABLE,
+        /** Avro's JSON encoding has Latin-1 for bytes and no logical types, and names the branch of each union. */
+        EXACT,
+        /** A default is like the exact form, but does not name branches. */
+        DEFAULT
+    }
+
     private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
     static final class Output extends ByteArrayOutputStream {
@@ -31,24 +52,43 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
         }
     }
 
-    static byte[] encode(Schema schema, JsonNode value, Budget budget) {
-        return encode(schema, value, budget, false);
+    static ParsedSchema.Encoded encode(Schema schema, String json, boolean isExact) throws InvalidDataException {
+        Ambiguity ambiguity = new Ambiguity(Budget.forEncoding(json, SchemaLimits.MAX_DEPTH));
+        byte[] payload = of(
+                        Budget.forEncoding(json, SchemaLimits.MAX_DEPTH),
+                        isExact ? Form.EXACT : Form.READABLE,
+                        ambiguity)
+                .payload(schema, JsonText.readValue(json, isExact));
+        return new ParsedSchema.Encoded(payload, ambiguity.warning());
     }
 
-    private static byte[] encode(Schema schema, JsonNode value, Budget budget, boolean isDefault) {
+    private static AvroEncoder of(Budget budget, Form form, @Nullable Ambiguity ambiguity) {
         Output bytes = new Output();
-        var encoder = new AvroEncoder(bytes, EncoderFactory.get().directBinaryEncoder(bytes, null), budget, isDefault);
+        return new AvroEncoder(bytes, EncoderFactory.get().directBinaryEncoder(bytes, null), budget, form, ambiguity);
+    }
+
+    private byte[] payload(Schema schema, JsonNode value) {
         try {
-            encoder.value(schema, value);
+            value(schema, value);
+            return AvroSchema.hasRawPayload(schema) ? binary(schema, value) : bytes.toByteArray();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return AvroSchema.hasRawPayload(schema) ? encoder.binary(schema, value) : bytes.toByteArray();
+    }
+
+    /** Returns false only if it is certain that the readable value does not have this type. */
+    static boolean mayFit(Schema type, JsonNode value, Budget budget) {
+        try {
+            of(budget, Form.READABLE, null).payload(type, value);
+            return true;
+        } catch (ProblemException e) {
+            return budget.isExceeded();
+        }
     }
 
     static boolean hasValidDefault(Schema.Field field, Budget budget) {
         try {
-            encode(field.schema(), Accessor.defaultValue(field), budget, true);
+            of(budget, Form.DEFAULT, null).payload(field.schema(), Accessor.defaultValue(field));
             return true;
         } catch (ProblemException e) {
             if (budget.isExceeded()) {
@@ -95,7 +135,7 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
     }
 
     private boolean hasShape(Schema type, JsonNode value) {
-        boolean isTime = !isDefault && type.getLogicalType() != null && value.isTextual();
+        boolean isTime = form == Form.READABLE && type.getLogicalType() != null && value.isTextual();
         return switch (type.getType()) {
             case NULL -> value.isNull();
             case BOOLEAN -> value.isBoolean();
@@ -105,9 +145,10 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
             case DOUBLE -> value.isNumber() ? Double.isFinite(value.asDouble()) : NOT_FINITE.contains(value.asText());
             case STRING -> value.isTextual();
             case BYTES, FIXED ->
-                (!isDefault && type.getLogicalType() instanceof LogicalTypes.Decimal)
-                        ? value.isNumber()
-                        : value.isTextual();
+                value.isNumber()
+                        ? form == Form.READABLE && LogicalValues.isNumber(type)
+                        : value.isTextual()
+                                && !(form == Form.READABLE && type.getLogicalType() instanceof LogicalTypes.Decimal);
             case ENUM -> value.isTextual() && type.hasEnumSymbol(value.asText());
             case UNION -> true;
             case RECORD, MAP -> value.isObject();
@@ -130,7 +171,7 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
 
     private void record(Schema type, JsonNode value) throws IOException {
         for (Map.Entry<String, JsonNode> given : value.properties()) {
-            if (!isDefault && type.getField(given.getKey()) == null) {
+            if (form != Form.DEFAULT && type.getField(given.getKey()) == null) {
                 throw new ProblemException("the record " + type.getName() + " has no such field")
                         .within(given.getKey());
             }
@@ -139,7 +180,7 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
             if (value.has(field.name())) {
                 child(field.name(), field.schema(), value.get(field.name()));
             } else if (field.hasDefaultValue()) {
-                new AvroEncoder(bytes, out, budget, true)
+                new AvroEncoder(bytes, out, budget, Form.DEFAULT, null)
                         .child(field.name(), field.schema(), Accessor.defaultValue(field));
             } else {
                 throw new ProblemException("it is missing, and has no default").within(field.name());
@@ -161,28 +202,51 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
     }
 
     private void child(String name, Schema type, JsonNode value) throws IOException {
+        boolean wasOpen = isAmbiguous();
         try {
             value(type, value);
         } catch (ProblemException e) {
             throw e.within(name);
         }
+        if (ambiguity != null && !wasOpen) {
+            ambiguity.within(name);
+        }
+    }
+
+    private boolean isAmbiguous() {
+        return ambiguity != null && ambiguity.isFound();
     }
 
     /**
      * A default gets the first branch that fits, and any other value the most exact one. If none fits, the value may
-     * name a branch as in Avro's JSON encoding: <code>{"long": 1}</code>.
+     * name a branch, as it must in the exact form: <code>{"long": 1}</code>.
      */
     private void union(Schema union, JsonNode value) throws IOException {
         budget.spend(union.getTypes().size());
+        if (form == Form.EXACT && !value.isNull()) {
+            String name = namedBranch(union, value);
+            if (name == null) {
+                throw new ProblemException("expected an object that names one branch of " + describe(union)
+                        + " in full, but found " + JsonText.quote(value));
+            }
+            branch(union, name, value.get(name));
+            return;
+        }
         int start = bytes.size();
         int furthest = -1;
+        boolean wasOpen = isAmbiguous();
         ProblemException closest = null;
-        for (Schema branch : union.getTypes().stream()
+        List<Schema> fitting = union.getTypes().stream()
                 .filter(type -> hasShape(type, value))
-                .sorted(Comparator.comparingInt(type -> isDefault ? 0 : rank(type, value)))
-                .toList()) {
+                .sorted(Comparator.comparingInt(type -> form == Form.DEFAULT ? 0 : rank(type, value)))
+                .toList();
+        for (int i = 0; i < fitting.size(); i++) {
             try {
-                branch(union, branch.getFullName(), value);
+                branch(union, fitting.get(i).getFullName(), value);
+                if (ambiguity != null) {
+                    ambiguity.chose(
+                            fitting.get(i), fitting.subList(i + 1, fitting.size()), namedBranch(union, value), value);
+                }
                 return;
             } catch (ProblemException e) {
                 if (budget.isExceeded()) {
@@ -192,19 +256,28 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
                 closest = bytes.size() > furthest ? e : closest;
                 furthest = Math.max(furthest, bytes.size());
                 bytes.truncate(start);
+                if (ambiguity != null && !wasOpen) {
+                    ambiguity.forget();
+                }
             }
         }
-        String name = (!isDefault && value.isObject() && value.size() == 1)
-                ? value.fieldNames().next()
-                : "";
-        if (union.getIndexNamed(name) == null) {
+        String name = form == Form.DEFAULT ? null : namedBranch(union, value);
+        if (name == null) {
             throw closest == null ? mismatch(union, value) : closest;
         }
         branch(union, name, value.get(name));
+        if (ambiguity != null) {
+            ambiguity.sawNamedBranch();
+        }
+    }
+
+    private static @Nullable String namedBranch(Schema union, JsonNode value) {
+        String name = value.isObject() && value.size() == 1 ? value.fieldNames().next() : "";
+        return union.getIndexNamed(name) == null ? null : name;
     }
 
     /** Returns a lower number for a type that represents the value more exactly, such as a record without defaults. */
-    private static int rank(Schema type, JsonNode value) {
+    static int rank(Schema type, JsonNode value) {
         return switch (type.getType()) {
             case RECORD -> type.getFields().size() == value.size() ? 0 : 1;
             case STRING, MAP -> 2;
@@ -222,17 +295,31 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
         value(union.getTypes().get(index), value);
     }
 
-    private byte[] binary(Schema type, JsonNode value) {
-        boolean isFixed = type.getType() == Schema.Type.FIXED;
-        if (!isDefault && type.getLogicalType() instanceof LogicalTypes.Decimal decimal) {
-            return LogicalValues.decimalBytes(decimal, value.decimalValue(), isFixed ? type.getFixedSize() : 1);
+    private byte[] binary(Schema type, JsonNode value) throws IOException {
+        byte[] binary =
+                value.isNumber() ? LogicalValues.numberBytes(type, value.decimalValue()) : textBytes(type, value);
+        if (type.getType() == Schema.Type.FIXED && binary.length != type.getFixedSize()) {
+            throw new ProblemException("expected " + type.getFixedSize() + " bytes, but found " + binary.length);
+        }
+        return binary;
+    }
+
+    private byte[] textBytes(Schema type, JsonNode value) {
+        String text = value.asText();
+        if (form == Form.EXACT && text.chars().anyMatch(character -> character > 0xff)) {
+            throw new ProblemException(
+                    "expected one character up to U+00FF for each byte, but found " + JsonText.quote(value));
+        } else if (form != Form.READABLE) {
+            return text.getBytes(StandardCharsets.ISO_8859_1);
+        }
+        byte[] uuid = LogicalValues.isUuid(type) ? LogicalValues.uuidBytes(text) : null;
+        if (uuid != null) {
+            return uuid;
         }
         try {
-            byte[] binary = isDefault
-                    ? value.asText().getBytes(StandardCharsets.ISO_8859_1)
-                    : Base64.getDecoder().decode(value.asText());
-            if (isFixed && binary.length != type.getFixedSize()) {
-                throw new ProblemException("expected " + type.getFixedSize() + " bytes, but found " + binary.length);
+            byte[] binary = Base64.getDecoder().decode(text);
+            if (ambiguity != null && binary.length > 0) {
+                ambiguity.sawBase64();
             }
             return binary;
         } catch (IllegalArgumentException e) {
@@ -242,6 +329,6 @@ record AvroEncoder(Output bytes, BinaryEncoder out, Budget budget, boolean isDef
 
     private ProblemException mismatch(Schema type, JsonNode value) {
         return new ProblemException("expected " + describe(type)
-                + (isDefault ? ", but the default is " : ", but found ") + JsonText.quote(value));
+                + (form == Form.DEFAULT ? ", but the default is " : ", but found ") + JsonText.quote(value));
     }
 }

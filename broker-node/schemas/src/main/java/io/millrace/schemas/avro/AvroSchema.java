@@ -2,13 +2,13 @@ package io.millrace.schemas.avro;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.millrace.schemas.format.Budget;
 import io.millrace.schemas.format.InvalidDataException;
 import io.millrace.schemas.format.InvalidSchemaException;
 import io.millrace.schemas.format.JsonText;
 import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.ProblemException;
 import io.millrace.schemas.format.SchemaLimits;
+import io.millrace.schemas.format.SharedReferences;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -32,18 +32,31 @@ public final class AvroSchema implements ParsedSchema {
     }
 
     public static AvroSchema parse(String text, Map<String, String> references) throws InvalidSchemaException {
+        return parse(text, references, SharedReferences.NONE);
+    }
+
+    public static AvroSchema parse(String text, Map<String, String> references, SharedReferences shared)
+            throws InvalidSchemaException {
         String checked = SchemaLimits.checked(text, references);
-        Map<String, Schema> referenced = new HashMap<>();
+        Referenced referenced = shared.parse(references, Referenced.class, any -> true, () -> define(references));
+        AvroSchema parsed = new AvroSchema(checked, referenced.types());
+        SchemaLimits.checked(parsed.canonicalText, references);
+        return parsed;
+    }
+
+    /** The named types of all references of a schema. */
+    private record Referenced(Map<String, Schema> types) {}
+
+    private static Referenced define(Map<String, String> references) throws InvalidSchemaException {
+        Map<String, Schema> types = new HashMap<>();
         for (Map.Entry<String, String> reference : references.entrySet()) {
             try {
-                AvroTypes.define(reference.getValue(), referenced);
+                AvroTypes.define(reference.getValue(), types);
             } catch (InvalidSchemaException e) {
                 throw e.inReference(reference.getKey());
             }
         }
-        AvroSchema parsed = new AvroSchema(checked, referenced);
-        SchemaLimits.checked(parsed.canonicalText, references);
-        return parsed;
+        return new Referenced(types);
     }
 
     /** If the whole schema is {@code bytes}, Confluent's serializers write the value without its length. */
@@ -74,19 +87,19 @@ public final class AvroSchema implements ParsedSchema {
     }
 
     @Override
-    public void decode(ByteBuffer payload, JsonGenerator json) throws InvalidDataException, IOException {
+    public String decode(ByteBuffer payload, JsonGenerator json, boolean isExact)
+            throws InvalidDataException, IOException {
         try {
-            new AvroDecoder(payload, json).decode(schema);
+            return new AvroDecoder(payload, json, isExact).decode(schema);
         } catch (ProblemException e) {
             throw new InvalidDataException(e.getMessage());
         }
     }
 
     @Override
-    public byte[] encode(String json, @Nullable String message) throws InvalidDataException {
+    public Encoded encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException {
         try {
-            return AvroEncoder.encode(
-                    schema, JsonText.readValue(json), Budget.forEncoding(json, SchemaLimits.MAX_DEPTH));
+            return AvroEncoder.encode(schema, json, isExact);
         } catch (ProblemException e) {
             throw new InvalidDataException(e.getMessage());
         }

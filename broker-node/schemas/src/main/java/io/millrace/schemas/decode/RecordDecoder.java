@@ -7,8 +7,12 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.google.common.base.Utf8;
+import com.google.common.collect.EvictingQueue;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.routing.Waiting;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.record.SchemaIds;
 import io.millrace.schemas.format.InvalidDataException;
@@ -21,45 +25,75 @@ import io.millrace.schemas.state.RegistryException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes the keys and values of one call with the schemas that its caller may read. Only the first unknown ID causes a
- * catch-up with the registry, since any binary data can look like an ID. Only one thread may use it at a time.
+ * catch-up with the registry, since any binary data can look like an ID. It keeps no parsed schema in memory, so the
+ * registry's cache limits those of all calls. Only one thread may use it at a time.
  */
 public final class RecordDecoder {
     private static final JsonFactory JSON = JsonFactory.builder()
             .enable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
             .build();
-    private static final int RECENT_IDS = 128;
+    private static final int RECENT_IDS = 1_024;
+
+    /** Parsing a schema takes about as long as writing JSON of this fraction of its memory. */
+    private static final int PARSED_BYTES_PER_WORK = 4;
 
     private final Supplier<SchemaCatalog> cache;
     private final Supplier<CompletableFuture<SchemaCatalog>> leader;
-    private final boolean mayBlock;
+    private final @Nullable Executor parser;
+    private final BooleanSupplier isCancelled;
     private final Map<Integer, Lookup> recent = new HashMap<>();
+
+    /**
+     * The last two IDs that were passed to the parser, for a key and a value. If the cache has evicted one again before
+     * its use, the calling thread parses it, so that a record never waits in vain.
+     */
+    private final Queue<Integer> requested = EvictingQueue.create(2);
+
+    private CompletableFuture<?> parsing = CompletableFuture.completedFuture(true);
     private @Nullable SchemaCatalog cached;
     private @Nullable CompletableFuture<SchemaCatalog> catchUp;
-    private long outputBytes;
+    private long workBytes;
 
     /** A schema, or the reason why it is not available. */
-    private record Lookup(@Nullable ParsedSchema schema, String problem) {}
+    private record Lookup(@Nullable WeakReference<ParsedSchema> schema, String problem) {}
 
-    /** @param mayBlock whether to wait for a catch-up, instead of throwing {@link DecodingPausedException} */
-    public RecordDecoder(SchemaRegistry registry, Caller caller, boolean mayBlock) {
-        this(() -> registry.cached(caller), () -> registry.readAsync(caller), mayBlock);
+    /**
+     * @param mayBlock whether to wait for a catch-up and for parsing, instead of throwing {@link DecodingPausedException}
+     * @param isCancelled returns whether the call has ended. Decoding then fails with CANCELLED
+     */
+    public RecordDecoder(SchemaRegistry registry, Caller caller, boolean mayBlock, BooleanSupplier isCancelled) {
+        this(
+                () -> registry.cached(caller),
+                () -> registry.readAsync(caller),
+                mayBlock ? null : registry.parser(caller.namespace()),
+                isCancelled);
     }
 
+    /** @param parser parses schemas while decoding is paused, or is null if the calling thread may block */
     public RecordDecoder(
-            Supplier<SchemaCatalog> cache, Supplier<CompletableFuture<SchemaCatalog>> leader, boolean mayBlock) {
+            Supplier<SchemaCatalog> cache,
+            Supplier<CompletableFuture<SchemaCatalog>> leader,
+            @Nullable Executor parser,
+            BooleanSupplier isCancelled) {
         this.cache = cache;
         this.leader = leader;
-        this.mayBlock = mayBlock;
+        this.parser = parser;
+        this.isCancelled = isCancelled;
     }
 
     /** Allows another catch-up, because the next records may be newer than the last one. */
@@ -69,44 +103,102 @@ public final class RecordDecoder {
         recent.clear();
     }
 
-    /** Returns the size of all output so far, including that of failures. It is a measure of the work done. */
-    public long outputBytes() {
-        return outputBytes;
+    /** Measures the work so far in bytes of output. It includes failures, and the parsing on the calling thread. */
+    public long workBytes() {
+        return workBytes;
+    }
+
+    public @Nullable Decoded key(byte @Nullable [] key) {
+        return key(key, false);
     }
 
     /** Works like {@link #value}, but also returns null for eight bytes that do not decode, which are usually an integer. */
-    public @Nullable Decoded key(byte @Nullable [] key) {
-        Decoded decoded = value(key);
+    public @Nullable Decoded key(byte @Nullable [] key, boolean isExact) {
+        Decoded decoded = value(key, isExact);
         return key != null && key.length == Long.BYTES && decoded != null && decoded.json() == null ? null : decoded;
     }
 
-    /** Returns the JSON or the reason why there is none, or null if the data does not begin with a schema ID. */
     public @Nullable Decoded value(byte @Nullable [] data) {
+        return value(data, false);
+    }
+
+    /**
+     * Returns the JSON or the reason why there is none, or null if the data does not begin with a schema ID. Faults:
+     * CANCELLED, OVERLOADED.
+     */
+    public @Nullable Decoded value(byte @Nullable [] data, boolean isExact) {
         int id = data == null ? 0 : SchemaIds.of(data);
         if (data == null || id <= 0) {
             return null;
         }
-        if (recent.size() > RECENT_IDS) {
-            recent.clear();
+        if (isCancelled.getAsBoolean()) {
+            throw Faults.failed(ErrorCode.CANCELLED, "", "The call has ended.");
         }
-        Lookup lookup = recent.computeIfAbsent(id, this::find);
-        if (lookup.schema() != null) {
-            return decode(id, data, lookup.schema());
+        ParsedSchema schema = find(id);
+        if (schema != null) {
+            return decode(id, data, schema, isExact);
         }
         boolean mayBeJson = data.length > PREFIX_BYTES && (data[PREFIX_BYTES] == '{' || data[PREFIX_BYTES] == '[');
         Decoded plain = mayBeJson && Utf8.isWellFormed(data, PREFIX_BYTES, data.length - PREFIX_BYTES)
-                ? decode(id, data, null)
+                ? decode(id, data, null, isExact)
                 : null;
-        return plain != null && plain.json() != null ? plain : new Decoded(id, null, lookup.problem());
+        return plain != null && plain.json() != null
+                ? plain
+                : Decoded.failed(id, Objects.requireNonNull(recent.get(id)).problem());
     }
 
-    private Lookup find(int id) {
+    /** Returns a schema, or null after it has stored the reason among the recent lookups. */
+    private @Nullable ParsedSchema find(int id) {
+        Lookup known = recent.get(id);
+        ParsedSchema schema =
+                known == null || known.schema() == null ? null : known.schema().get();
+        if (schema != null || (known != null && known.schema() == null)) {
+            return schema;
+        }
+        if (recent.size() > RECENT_IDS) {
+            recent.clear();
+        }
         try {
-            return new Lookup(catalog(id).parsed(id), "");
+            schema = parsed(catalog(id), id);
+            recent.put(id, new Lookup(new WeakReference<>(schema), ""));
         } catch (RegistryException e) {
-            return new Lookup(null, String.valueOf(e.getMessage()));
+            recent.put(id, new Lookup(null, String.valueOf(e.getMessage())));
         } catch (FaultException | CompletionException e) {
-            return new Lookup(null, Waiting.faultOf(e, "").message());
+            Fault fault = Waiting.faultOf(e, "");
+            if (fault.code() == ErrorCode.OVERLOADED) {
+                throw new FaultException(fault, e);
+            }
+            recent.put(id, new Lookup(null, fault.message()));
+        }
+        return schema;
+    }
+
+    private ParsedSchema parsed(SchemaCatalog catalog, int id) {
+        ParsedSchema schema = catalog.cached(id);
+        if (schema != null) {
+            return schema;
+        }
+        if (!parsing.isDone()) {
+            throw new DecodingPausedException(parsing);
+        }
+        var unused = parsing.join(); // If the parser was overloaded, the call fails.
+        if (parser != null && !requested.contains(id)) {
+            requested.add(id);
+            parsing = CompletableFuture.runAsync(() -> load(catalog, id), parser);
+            throw new DecodingPausedException(parsing);
+        }
+        workBytes += catalog.parsedBytes(id) / PARSED_BYTES_PER_WORK;
+        return catalog.parsed(id);
+    }
+
+    /** Leaves the result in the cache, so that a call whose client stalls does not hold it. */
+    private void load(SchemaCatalog catalog, int id) {
+        try {
+            if (!isCancelled.getAsBoolean()) {
+                var unused = catalog.parsed(id);
+            }
+        } catch (RegistryException invalid) {
+            // The cache also keeps this result.
         }
     }
 
@@ -120,27 +212,29 @@ public final class RecordDecoder {
         if (catchUp == null) {
             catchUp = leader.get();
         }
-        if (!mayBlock && !catchUp.isDone()) {
+        if (parser != null && !catchUp.isDone()) {
             throw new DecodingPausedException(catchUp);
         }
         return catchUp.join();
     }
 
     /** Decodes the payload with a schema, or copies it as JSON if the schema is null. */
-    private Decoded decode(int id, byte[] data, @Nullable ParsedSchema schema) {
+    private Decoded decode(int id, byte[] data, @Nullable ParsedSchema schema, boolean isExact) {
+        String typeName = "";
         Output output = new Output();
         try (JsonGenerator json = JSON.createGenerator(output)) {
             if (schema == null) {
                 JsonText.copy(new String(data, PREFIX_BYTES, data.length - PREFIX_BYTES, UTF_8), json);
             } else {
-                schema.decode(ByteBuffer.wrap(data, PREFIX_BYTES, data.length - PREFIX_BYTES), json);
+                typeName =
+                        schema.decode(ByteBuffer.wrap(data, PREFIX_BYTES, data.length - PREFIX_BYTES), json, isExact);
             }
         } catch (InvalidDataException | IOException e) {
-            return new Decoded(id, null, "Cannot decode the data with schema " + id + ". " + e.getMessage());
+            return Decoded.failed(id, "Cannot decode the data with schema " + id + ". " + e.getMessage());
         } finally {
-            outputBytes += output.bytes.size();
+            workBytes += output.bytes.size();
         }
-        return new Decoded(id, output.bytes.toByteArray(), "");
+        return new Decoded(id, output.bytes.toByteArray(), "", typeName);
     }
 
     private static final class Output extends OutputStream {

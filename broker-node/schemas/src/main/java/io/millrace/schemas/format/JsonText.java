@@ -14,9 +14,12 @@ import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.ValueNode;
 import io.millrace.text.Quote;
 import io.millrace.text.Utf8Text;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigDecimal;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -27,33 +30,41 @@ public final class JsonText {
     private static final int MAX_EXPONENT = 1_000;
 
     private static final Set<String> LITERALS = Set.of("default", "const", "enum", "examples");
-    private static final ObjectReader READER = new ObjectMapper(JsonFactory.builder()
-                    .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-                    .streamReadConstraints(StreamReadConstraints.builder()
-                            .maxNestingDepth(SchemaLimits.MAX_DEPTH)
-                            .build())
-                    .build())
-            .reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-            .without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES);
+    private static final ObjectReader READER = reader(SchemaLimits.MAX_DEPTH);
+
+    /** The exact form of a value has a second level for each union and for each repeated message. */
+    private static final ObjectReader EXACT_READER = reader(2 * SchemaLimits.MAX_DEPTH + 2);
 
     private JsonText() {}
+
+    private static ObjectReader reader(int maxDepth) {
+        return new ObjectMapper(JsonFactory.builder()
+                        .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+                        .streamReadConstraints(StreamReadConstraints.builder()
+                                .maxNestingDepth(maxDepth)
+                                .build())
+                        .build())
+                .reader(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+                .without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES);
+    }
 
     /** Reads a schema, which may have comments. If it is not exact, fractions are rounded to doubles. */
     public static JsonNode readSchema(String text, boolean isExact) throws InvalidSchemaException {
         ObjectReader reader = isExact ? READER : READER.without(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
         try {
-            return read(reader.with(JsonParser.Feature.ALLOW_COMMENTS), text);
+            return read(reader.with(JsonParser.Feature.ALLOW_COMMENTS), text, false);
         } catch (IOException | NumberFormatException e) {
             throw new InvalidSchemaException("The schema " + describe(e));
         }
     }
 
-    public static JsonNode readValue(String text) throws InvalidDataException {
+    public static JsonNode readValue(String text, boolean isExactForm) throws InvalidDataException {
         if (text.length() > SchemaLimits.MAX_DECODED_BYTES) {
             throw new InvalidDataException("The value exceeds " + SchemaLimits.MAX_DECODED_BYTES + " bytes.");
         }
         try {
-            return read(READER.with(JsonParser.Feature.STRICT_DUPLICATE_DETECTION), text);
+            ObjectReader reader = isExactForm ? EXACT_READER : READER;
+            return read(reader.with(JsonParser.Feature.STRICT_DUPLICATE_DETECTION), text, true);
         } catch (IOException | NumberFormatException e) {
             throw new InvalidDataException("The value " + describe(e));
         }
@@ -112,12 +123,33 @@ public final class JsonText {
         return node.isArray() && node.valueStream().allMatch(JsonNode::isTextual);
     }
 
-    private static JsonNode read(ObjectReader reader, String text) throws IOException {
+    private static JsonNode read(ObjectReader reader, String text, boolean keepsNegativeZero) throws IOException {
         try (JsonParser parser = open(reader, text)) {
-            JsonNode tree = reader.readTree(parser);
+            JsonNode tree = (keepsNegativeZero ? reader.with(new SignedZeros(parser)) : reader).readTree(parser);
             requireEnd(parser);
             checkExponents(tree);
             return tree;
+        }
+    }
+
+    /** Reads -0.0 as a double, because a decimal has no negative zero. */
+    private static final class SignedZeros extends JsonNodeFactory {
+        private static final long serialVersionUID = 1;
+        private final transient JsonParser parser;
+
+        SignedZeros(JsonParser parser) {
+            this.parser = parser;
+        }
+
+        @Override
+        public ValueNode numberNode(BigDecimal value) {
+            try {
+                return value.signum() == 0 && parser.getText().startsWith("-")
+                        ? numberNode(-0.0)
+                        : super.numberNode(value);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
     }
 

@@ -28,13 +28,26 @@ public interface ParsedSchema {
      */
     List<String> incompatibilitiesWith(ParsedSchema writer);
 
-    /** Writes the whole payload as one JSON value. The generator throws an IOException if its output is too long. */
-    void decode(ByteBuffer payload, JsonGenerator json) throws InvalidDataException, IOException;
+    /**
+     * Writes the whole payload as one JSON value. The generator throws an IOException if its output is too long.
+     *
+     * @param isExact whether to write the exact form, which names each union branch and message, instead of the readable one
+     * @return the full name of the message, record or union branch at the top level, or an empty string
+     */
+    String decode(ByteBuffer payload, JsonGenerator json, boolean isExact) throws InvalidDataException, IOException;
 
     /**
-     * Returns the payload for a JSON value in the form that {@link #decode} writes.
+     * Returns the payload for a JSON value in a form that {@link #decode} writes.
      *
-     * @param message the name of a Protobuf message, or null for the first one
+     * @param message the name of a Protobuf message, or null for the first one. The exact form contains it
      */
-    byte[] encode(String json, @Nullable String message) throws InvalidDataException;
+    Encoded encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException;
+
+    /** Returns the payload for the readable form, even if that is ambiguous. */
+    default byte[] encode(String json, @Nullable String message) throws InvalidDataException {
+        return encode(json, message, false).payload();
+    }
+
+    /** @param warning why the JSON could also mean another value, or an empty string */
+    record Encoded(byte[] payload, String warning) {}
 }

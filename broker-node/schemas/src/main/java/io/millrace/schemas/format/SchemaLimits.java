@@ -12,7 +12,7 @@ public final class SchemaLimits {
     public static final int MAX_DEPTH = 100;
 
     /** The maximum number of direct and indirect references of a schema. */
-    public static final int MAX_REFERENCES = 100;
+    public static final int MAX_REFERENCES = 1_000;
 
     public static final int MAX_DECODED_BYTES = 4 << 20;
 

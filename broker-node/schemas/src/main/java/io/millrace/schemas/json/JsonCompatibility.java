@@ -187,6 +187,11 @@ final class JsonCompatibility extends Comparison {
     private List<Problem> property(String name, Subschema reader, Intersection writer) {
         Intersection written = writer.map(part -> part.property(name, validator.patterns));
         List<Problem> problems = all(reader.property(name, validator.patterns), part -> compare(part, written));
+        if (!problems.isEmpty()
+                && written.parts().equals(Set.of(Subschema.ANY))
+                && writer.get(UnevaluatedProperties.KEYWORD).findAny().isPresent()) {
+            return within(name, judged(UnevaluatedProperties.KEYWORD, false));
+        }
         return within(
                 name,
                 !written.parts().equals(Set.of(Subschema.ANY))

@@ -13,6 +13,7 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
@@ -33,6 +34,7 @@ final class JsonLinker {
     private static final URI ROOT = URI.create("schema:/");
 
     private final IdentityHashMap<JsonNode, Subschema> linked = new IdentityHashMap<>();
+    private final List<Subschema> inOrder = new ArrayList<>();
     private final Map<String, Place> named = new HashMap<>();
     private final Set<String> dynamicAnchors = new HashSet<>();
     private final Queue<Ref> refs = new ArrayDeque<>();
@@ -76,6 +78,7 @@ final class JsonLinker {
         for (Ref ref = refs.poll(); ref != null; ref = refs.poll()) {
             ref.keywords().withArrayProperty("allOf").add(link(target(ref.place())));
         }
+        UnevaluatedProperties.simplify(inOrder);
         return Subschema.of(root);
     }
 
@@ -94,6 +97,7 @@ final class JsonLinker {
         }
         Subschema schema = new Subschema();
         linked.put(node, schema);
+        inOrder.add(schema);
         outer.require(linked.size() <= MAX_SUBSCHEMAS, "exceeds the limit of " + MAX_SUBSCHEMAS + " subschemas");
         Place place = outer.isOnlyRef() ? outer : identified(outer);
         for (Map.Entry<String, JsonNode> entry : node.properties()) {

@@ -50,20 +50,23 @@ public final class JsonSchema implements ParsedSchema {
     }
 
     @Override
-    public void decode(ByteBuffer payload, JsonGenerator json) throws InvalidDataException, IOException {
+    public String decode(ByteBuffer payload, JsonGenerator json, boolean isExact)
+            throws InvalidDataException, IOException {
         try {
             JsonText.copy(StrictUtf8.read(payload.slice(), payload.remaining()), json);
+            return "";
         } catch (ProblemException e) {
             throw new InvalidDataException(e.getMessage());
         }
     }
 
     @Override
-    public byte[] encode(String json, @Nullable String message) throws InvalidDataException {
-        JsonNode value = JsonText.readValue(json);
+    public Encoded encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException {
+        JsonNode value = JsonText.readValue(json, false);
         try {
             new JsonValidator(Budget.forEncoding(json, 2 * SchemaLimits.MAX_DEPTH)).check(root, value);
-            return StrictUtf8.bytes(Utf8Text.withoutByteOrderMark(json).strip());
+            return new Encoded(
+                    StrictUtf8.bytes(Utf8Text.withoutByteOrderMark(json).strip()), "");
         } catch (ProblemException e) {
             throw new InvalidDataException(e.getMessage());
         }

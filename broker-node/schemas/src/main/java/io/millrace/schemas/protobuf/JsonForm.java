@@ -18,8 +18,12 @@ enum JsonForm {
     /** The message represents any JSON value, with one field for each kind. */
     VALUE;
 
-    static JsonForm of(Descriptor message) {
-        if (!BuiltInImports.contains(message.getFile())) {
+    /** The key of the fields that the schema does not declare. Its value is their encoding in Base64. */
+    static final String UNKNOWN_FIELDS = "@unknown";
+
+    /** In the exact form every message is an object, because the other forms omit some details. */
+    static JsonForm of(Descriptor message, boolean isExact) {
+        if (isExact || !BuiltInImports.contains(message.getFile())) {
             return OBJECT;
         }
         return switch (message.getFullName()) {

@@ -38,10 +38,14 @@ final class Linker {
     private final Map<String, FieldDescriptor> fields = new HashMap<>();
     private final ExtensionRegistry extensions = ExtensionRegistry.newInstance();
 
-    /** Links a file that later ones can import. */
-    void addReference(String name, FileDescriptorProto.Builder file) {
-        FileDescriptor linked = link(file.setName(name));
-        files.put(name, linked);
+    /** Returns whether a file of another schema was linked with the same imports that this linker has. */
+    boolean hasImportsOf(FileDescriptor file) {
+        return file.getDependencies().stream().allMatch(other -> other.equals(imported(other.getName())));
+    }
+
+    /** Adds a linked file that later ones can import. */
+    void addReference(FileDescriptor linked) {
+        files.put(linked.getName(), linked);
         // Later files extend the messages of the final descriptor, so the options must use those and not the draft's.
         index(linked.getMessageTypes(), linked.getExtensions());
     }
@@ -57,6 +61,7 @@ final class Linker {
         });
         FileDescriptor draft = build(file);
         index(draft.getMessageTypes(), draft.getExtensions());
+        indexFields(draft.getMessageTypes());
         visit(file, file.getPackage(), (declaration, name) -> {
             Options.resolve(declaration, name, extensions);
             if (declaration instanceof FieldDescriptorProto.Builder field) {
@@ -94,17 +99,25 @@ final class Linker {
         });
     }
 
+    private void indexFields(List<Descriptor> messages) {
+        for (Descriptor message : messages) {
+            message.getFields().forEach(field -> fields.put(field.getFullName(), field));
+            indexFields(message.getNestedTypes());
+        }
+    }
+
+    /** Adds these extensions, and those inside the messages. */
     private void index(List<Descriptor> messages, List<FieldDescriptor> declared) {
         for (FieldDescriptor field : declared) {
             fields.put(field.getFullName(), field);
-            if (field.isExtension() && field.getJavaType() == JavaType.MESSAGE) {
+            if (field.getJavaType() == JavaType.MESSAGE) {
                 extensions.add(field, DynamicMessage.getDefaultInstance(field.getMessageType()));
-            } else if (field.isExtension()) {
+            } else {
                 extensions.add(field);
             }
         }
         for (Descriptor message : messages) {
-            index(List.of(), message.getFields());
+
             index(message.getNestedTypes(), message.getExtensions());
         }
     }

@@ -29,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes one payload as JSON. A nested message is parsed only when it is written, whereas a DynamicMessage could allocate
@@ -38,17 +39,35 @@ final class ProtobufDecoder {
     private final JsonGenerator json;
     private final Budget budget = JsonForm.budget();
 
-    ProtobufDecoder(JsonGenerator json) {
+    private final boolean isExact;
+
+    ProtobufDecoder(JsonGenerator json, boolean isExact) {
         this.json = json;
+        this.isExact = isExact;
     }
 
-    void decode(List<Messages.Candidate> candidates) throws InvalidDataException, IOException {
+    /** Returns the name of the message. */
+    String decode(List<Messages.Candidate> candidates) throws InvalidDataException, IOException {
         var first = candidates.get(0);
         var chosen = candidates.stream().allMatch(other -> other.type().equals(first.type()))
                 ? first
-                : candidates.stream().filter(this::fits).findFirst().orElse(first);
+                : candidates.stream().filter(this::fits).findFirst().orElse(null);
         try {
+            if (chosen == null) {
+                // With unknown fields, the data would fit several types. This call reports why it does not fit the
+                // first.
+                read(first.type(), first.body(), null);
+                chosen = first;
+            }
+            if (isExact) {
+                json.writeStartObject();
+                json.writeFieldName(chosen.type().getFullName());
+            }
             message(chosen.type(), chosen.body());
+            if (isExact) {
+                json.writeEndObject();
+            }
+            return chosen.type().getFullName();
         } catch (InvalidProtocolBufferException | ProblemException e) {
             throw new InvalidDataException(problem(e).getMessage());
         }
@@ -62,24 +81,35 @@ final class ProtobufDecoder {
 
     private boolean fits(Messages.Candidate candidate) {
         try {
-            new ProtobufDecoder(json).read(candidate.type(), candidate.body());
+            new ProtobufDecoder(json, isExact).read(candidate.type(), candidate.body(), null);
             return true;
         } catch (IOException | ProblemException e) {
             return false;
         }
     }
 
-    /** Returns the values of each field that is present. */
-    private Map<FieldDescriptor, List<Object>> read(Descriptor type, ByteString body) throws IOException {
+    /**
+     * Returns the values of each field that is present.
+     *
+     * @param unknown receives the encoding of each field that the type lacks, or is null if those are an error
+     */
+    private Map<FieldDescriptor, List<Object>> read(
+            Descriptor type, ByteString body, @Nullable List<ByteString> unknown) throws IOException {
         Map<FieldDescriptor, List<Object>> fields = new HashMap<>();
         Map<OneofDescriptor, FieldDescriptor> cases = new HashMap<>();
         var in = body.newCodedInput();
         in.enableAliasing(true);
         while (!in.isAtEnd()) {
+            int start = in.getTotalBytesRead();
             int tag = in.readTag();
             FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));
             if (field == null) {
-                throw new ProblemException(type.getName() + " has no field with the number " + (tag >>> 3));
+                if (unknown == null || !in.skipField(tag)) {
+                    throw new ProblemException(type.getName() + " has no field with the number " + (tag >>> 3));
+                }
+                budget.spend(1);
+                unknown.add(body.substring(start, in.getTotalBytesRead()));
+                continue;
             }
             var previous = field.getContainingOneof() == null ? null : cases.put(field.getContainingOneof(), field);
             if (previous != null && !previous.equals(field)) {
@@ -131,10 +161,12 @@ final class ProtobufDecoder {
 
     private void message(Descriptor type, ByteString body) throws IOException {
         budget.enter();
-        var fields = read(type, body);
+        JsonForm form = JsonForm.of(type, isExact);
+        List<ByteString> unknown = new ArrayList<>(0);
+        var fields = read(type, body, form == JsonForm.OBJECT ? unknown : null);
         IntFunction<Object> part = number -> single(type.findFieldByNumber(number), fields);
-        switch (JsonForm.of(type)) {
-            case OBJECT -> object(type, fields);
+        switch (form) {
+            case OBJECT -> object(type, fields, unknown);
             case WRAPPER -> field(type.findFieldByNumber(1), fields);
             case DURATION -> {
                 var duration = Duration.parseFrom(body);
@@ -162,7 +194,8 @@ final class ProtobufDecoder {
         budget.leave();
     }
 
-    private void object(Descriptor type, Map<FieldDescriptor, List<Object>> fields) throws IOException {
+    private void object(Descriptor type, Map<FieldDescriptor, List<Object>> fields, List<ByteString> unknown)
+            throws IOException {
         json.writeStartObject();
         for (FieldDescriptor field : type.getFields()) {
             try {
@@ -175,6 +208,10 @@ final class ProtobufDecoder {
             } catch (InvalidProtocolBufferException | ProblemException e) {
                 throw problem(e).within(field.getName());
             }
+        }
+        if (!unknown.isEmpty()) {
+            json.writeBinaryField(
+                    JsonForm.UNKNOWN_FIELDS, ByteString.copyFrom(unknown).toByteArray());
         }
         json.writeEndObject();
     }
@@ -198,7 +235,7 @@ final class ProtobufDecoder {
         FieldDescriptor value = type.findFieldByNumber(2);
         Map<String, Object> map = new LinkedHashMap<>();
         for (Object entry : entries) {
-            var fields = read(type, (ByteString) entry);
+            var fields = read(type, (ByteString) entry, null);
             map.put(text(key, single(key, fields)), single(value, fields));
         }
         json.writeStartObject();
@@ -233,7 +270,7 @@ final class ProtobufDecoder {
             case ENUM -> {
                 Object symbol =
                         value instanceof Integer number ? field.getEnumType().findValueByNumber(number) : value;
-                if (Types.isNullValue(field)) {
+                if (!isExact && Types.isNullValue(field)) {
                     json.writeNull();
                 } else if (symbol instanceof EnumValueDescriptor known) {
                     json.writeString(known.getName());

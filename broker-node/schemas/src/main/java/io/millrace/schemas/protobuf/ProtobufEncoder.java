@@ -6,6 +6,7 @@ import static io.millrace.schemas.protobuf.JsonForm.require;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumDescriptor;
@@ -14,10 +15,14 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.util.Durations;
 import com.google.protobuf.util.Timestamps;
 import io.millrace.schemas.format.Budget;
 import io.millrace.schemas.format.InvalidDataException;
+import io.millrace.schemas.format.JsonText;
+import io.millrace.schemas.format.ParsedSchema;
+import io.millrace.schemas.format.Problem;
 import io.millrace.schemas.format.ProblemException;
 import io.millrace.schemas.format.StrictUtf8;
 import java.io.IOException;
@@ -26,34 +31,98 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Converts one JSON value to a payload. It also accepts the JSON names of fields, and numbers in quotes. */
 final class ProtobufEncoder {
     /** The parsers of the JDK and of protobuf-java would ignore the end of "5d", and digits beyond nanoseconds. */
     private static final Pattern NUMBER = Pattern.compile("[-+.\\d]{1,1000}+([eE][-+]?\\d{1,3})?|NaN|-?Infinity");
 
+    private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
     private static final Pattern DURATION = Pattern.compile("-?\\d++(\\.\\d{1,9})?s");
 
     private final Budget budget = JsonForm.budget();
 
-    byte[] encode(Descriptor type, JsonNode json) throws InvalidDataException {
+    private final boolean isExact;
+    private String warning = "";
+
+    ProtobufEncoder(boolean isExact) {
+        this.isExact = isExact;
+    }
+
+    /** @param name selects the message, unless the form is exact */
+    ParsedSchema.Encoded encode(Messages messages, @Nullable String name, JsonNode json) throws InvalidDataException {
+        Descriptor type = isExact ? namedType(messages, json) : messages.select(name);
         try {
-            return Messages.payload(message(type, json));
+            byte[] payload = Messages.payload(message(type, isExact ? json.get(type.getFullName()) : json));
+            if (name == null && !isExact) {
+                checkOtherTypes(messages, type, json);
+            }
+            return new ParsedSchema.Encoded(payload, warning);
         } catch (IOException | ProblemException e) {
             throw new InvalidDataException(String.valueOf(e.getMessage()));
         }
     }
 
+    private static Descriptor namedType(Messages messages, JsonNode json) throws InvalidDataException {
+        String example = messages.select(null).getFullName();
+        return messages.all().stream()
+                .filter(type -> json.size() == 1 && json.has(type.getFullName()))
+                .findFirst()
+                .orElseThrow(() -> new InvalidDataException(
+                        "Expected an object whose only key is the full name of a message, such as " + example + "."));
+    }
+
+    /** Warns if the value also fits another message. That check has its own budget, so it cannot make the value fail. */
+    private void checkOtherTypes(Messages messages, Descriptor chosen, JsonNode json) {
+        ProtobufEncoder trial = new ProtobufEncoder(false);
+        messages.all().stream()
+                .filter(type -> !type.equals(chosen) && hasFields(type, json) && trial.mayFit(type, json))
+                .findFirst()
+                .ifPresent(other -> warning = new Problem("the value is stored as " + chosen.getFullName()
+                                + ", but could also be " + other.getFullName())
+                        .message());
+    }
+
+    private static boolean hasFields(Descriptor type, JsonNode json) {
+        return Iterators.all(
+                json.fieldNames(), name -> name.equals(JsonForm.UNKNOWN_FIELDS) || type.findFieldByName(name) != null);
+    }
+
+    private boolean mayFit(Descriptor type, JsonNode json) {
+        try {
+            message(type, json);
+            return true;
+        } catch (ProblemException e) {
+            return budget.isExceeded();
+        }
+    }
+
     private Message message(Descriptor type, JsonNode json) {
         budget.enter();
+        try {
+            return build(type, json);
+        } finally {
+            budget.leave();
+        }
+    }
+
+    private Message build(Descriptor type, JsonNode json) {
         budget.spend(type.getFields().size());
         var message = DynamicMessage.newBuilder(type);
-        switch (JsonForm.of(type)) {
+        switch (JsonForm.of(type, isExact)) {
             case OBJECT -> object(message, json);
             case WRAPPER -> field(message, type.findFieldByNumber(1), json);
-            case VALUE -> field(message, type.findFieldByName(kind(json)), json);
+            case VALUE -> {
+                if (json.isTextual() && NOT_FINITE.contains(json.asText())) {
+                    warning =
+                            "The value " + JsonText.quote(json) + " is stored as a string, but could also be a number.";
+                }
+                field(message, type.findFieldByName(kind(json)), json);
+            }
             case TIMESTAMP -> {
                 Instant time = expect("a time such as 2030-01-31T12:00:00Z", () -> Instant.parse(json.asText()));
                 require(Timestamps.isValid(time.getEpochSecond(), time.getNano()), "the time is out of range");
@@ -74,7 +143,6 @@ final class ProtobufEncoder {
                         decimal.scale());
             }
         }
-        budget.leave();
         return message.buildPartial();
     }
 
@@ -115,9 +183,29 @@ final class ProtobufEncoder {
                 throw e.within(field.getName());
             }
         }
+        JsonNode unknown = rest.remove(JsonForm.UNKNOWN_FIELDS);
+        if (unknown != null) {
+            message.setUnknownFields(unknownFields(message.getDescriptorForType(), unknown));
+        }
         if (!rest.isEmpty()) {
             throw new ProblemException("the field is unknown, or given twice")
                     .within(rest.keySet().iterator().next());
+        }
+    }
+
+    private UnknownFieldSet unknownFields(Descriptor type, JsonNode json) {
+        try {
+            // Each field needs two bytes, and a few objects on the heap.
+            budget.spend(json.asText().length() / 2);
+            return expect("fields in Base64 that " + type.getName() + " does not declare", () -> {
+                checkArgument(json.isTextual());
+                var fields = UnknownFieldSet.parseFrom(Base64.getDecoder().decode(json.asText()));
+                checkArgument(
+                        fields.asMap().keySet().stream().allMatch(number -> type.findFieldByNumber(number) == null));
+                return fields;
+            });
+        } catch (ProblemException e) {
+            throw e.within(JsonForm.UNKNOWN_FIELDS);
         }
     }
 
@@ -154,7 +242,7 @@ final class ProtobufEncoder {
         return message(field.getMessageType(), json);
     }
 
-    private static Object scalar(FieldDescriptor field, JsonNode json) {
+    private Object scalar(FieldDescriptor field, JsonNode json) {
         String text = json.asText();
         checkArgument(json.isTextual()
                 || (field.getJavaType() != JavaType.STRING && field.getJavaType() != JavaType.BYTE_STRING));
@@ -189,11 +277,11 @@ final class ProtobufEncoder {
         return text;
     }
 
-    private static EnumValueDescriptor symbol(EnumDescriptor type, JsonNode json) {
+    private EnumValueDescriptor symbol(EnumDescriptor type, JsonNode json) {
         var symbol = json.isInt()
                 ? type.findValueByNumberCreatingIfUnknown(json.intValue())
                 : type.findValueByName(json.asText());
-        checkArgument(symbol != null && (symbol.getIndex() >= 0 || !type.isClosed()));
+        checkArgument(symbol != null && (symbol.getIndex() >= 0 || !type.isClosed() || isExact));
         return symbol;
     }
 

@@ -14,6 +14,7 @@ import io.millrace.schemas.format.InvalidSchemaException;
 import io.millrace.schemas.format.JsonText;
 import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.SchemaLimits;
+import io.millrace.schemas.format.SharedReferences;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Base64;
@@ -45,6 +46,11 @@ public final class ProtobufSchema implements ParsedSchema {
 
     /** Implements {@link io.millrace.schemas.format.SchemaParser}. The name of a reference is the path of its import. */
     public static ParsedSchema parse(String text, Map<String, String> references) throws InvalidSchemaException {
+        return parse(text, references, SharedReferences.NONE);
+    }
+
+    public static ParsedSchema parse(String text, Map<String, String> references, SharedReferences shared)
+            throws InvalidSchemaException {
         String checked = SchemaLimits.checked(text, references);
         Linker linker = new Linker();
         String source = "";
@@ -52,7 +58,12 @@ public final class ProtobufSchema implements ParsedSchema {
             for (var reference : references.entrySet()) {
                 source = "reference " + reference.getKey();
                 if (!BuiltInImports.replacesReference(reference.getKey())) {
-                    linker.addReference(reference.getKey(), read(SchemaLimits.checked(reference.getValue(), Map.of())));
+                    linker.addReference(shared.parse(
+                            Map.ofEntries(reference),
+                            FileDescriptor.class,
+                            linker::hasImportsOf,
+                            () -> linker.link(read(SchemaLimits.checked(reference.getValue(), Map.of()))
+                                    .setName(reference.getKey()))));
                 }
             }
             source = "Protobuf schema";
@@ -107,12 +118,13 @@ public final class ProtobufSchema implements ParsedSchema {
     }
 
     @Override
-    public void decode(ByteBuffer payload, JsonGenerator json) throws InvalidDataException, IOException {
-        new ProtobufDecoder(json).decode(messages.candidates(ByteString.copyFrom(payload.duplicate())));
+    public String decode(ByteBuffer payload, JsonGenerator json, boolean isExact)
+            throws InvalidDataException, IOException {
+        return new ProtobufDecoder(json, isExact).decode(messages.candidates(ByteString.copyFrom(payload.duplicate())));
     }
 
     @Override
-    public byte[] encode(String json, @Nullable String message) throws InvalidDataException {
-        return new ProtobufEncoder().encode(messages.select(message), JsonText.readValue(json));
+    public Encoded encode(String json, @Nullable String message, boolean isExact) throws InvalidDataException {
+        return new ProtobufEncoder(isExact).encode(messages, message, JsonText.readValue(json, isExact));
     }
 }

@@ -10,6 +10,7 @@ import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.link.TopicMode;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.name.Namespace;
@@ -18,6 +19,7 @@ import io.millrace.common.Faults;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.Compression;
 import io.millrace.schemas.state.RegistryChanges;
@@ -49,6 +51,7 @@ final class RegistryWriter {
     private final RegistryReader reader;
     private final RegistryViews views;
     private final SchemaAppends appends;
+    private final RecordedIds recordedIds;
 
     /** The writers of one broker take turns, because only one of them could succeed. */
     private final Striped<Lock> turns = Striped.lock(256);
@@ -59,6 +62,8 @@ final class RegistryWriter {
         this.reader = reader;
         this.views = views;
         this.appends = new SchemaAppends(core.appends(), router);
+        this.recordedIds = new RecordedIds(core.partitions(), router);
+        router.handlers().register(PeerServiceGrpc.getFindSchemaIdsMethod(), recordedIds::serve);
     }
 
     /** Returns why the registry does not write to a topic, or null if it does. */
@@ -76,13 +81,14 @@ final class RegistryWriter {
                         : "belongs to another registry. Stop that registry, and run 'millrace schema adopt'.");
     }
 
-    RegistryChanges.Epoch epoch(Namespace namespace) {
+    RegistryChanges.Epoch epoch(Namespace namespace, RegistryState state) {
         Topic topic = reader.topic(namespace);
         long epoch = topic == null ? SchemasTopic.NO_EPOCH : appends.epoch(topic);
         return new RegistryChanges.Epoch(
                 epoch,
                 stored -> topic != null
-                        && SchemasTopic.mayHaveLostIds(core.metadata().image(), topic, stored, epoch),
+                        && (SchemasTopic.mayHaveLostIds(core.metadata().image(), topic, stored, epoch)
+                                || (!state.hasUsedIds() && recordedIds.mayExistIn(namespace))),
                 core.appends().wallClock().millis());
     }
 
@@ -120,6 +126,11 @@ final class RegistryWriter {
                 view = views.awaitCurrent(namespace, deadlineNanos);
                 continue;
             }
+            if (view.endOffset() == 0 && isUnconfigured(topic)) {
+                var unused = core.topics()
+                        .alter(Caller.BROKER.in(namespace), SchemasTopic.NAME, SchemasTopic.SETTINGS, List.of(), false);
+                continue;
+            }
             Decision<T> decision = decide.apply(view.state());
             if (decision.records().isEmpty()) {
                 return decision;
@@ -136,6 +147,13 @@ final class RegistryWriter {
             }
         }
         throw timedOut();
+    }
+
+    /** A Kafka client creates such a topic by merely requesting its metadata. The registry takes it over while it is empty. */
+    static boolean isUnconfigured(Topic topic) {
+        return topic.config().isEmpty()
+                && topic.partitions().size() == 1
+                && topic.mode().equals(TopicMode.WRITABLE);
     }
 
     /** After a conflict, the read needs no barrier. That gives the loser a head start over the winner's next write. */

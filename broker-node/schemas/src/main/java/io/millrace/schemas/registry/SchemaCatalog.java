@@ -39,10 +39,17 @@ public final class SchemaCatalog {
     private final Caller caller;
     private final RegistryState state;
     private final Supplier<SchemaResolver> resolvers;
+    private final ParsedSchemas cache;
     private final @Nullable Topic topic;
     private final Supplier<Set<SchemaVersion>> referenced = Suppliers.memoize(this::findReferenced);
 
-    SchemaCatalog(Caller caller, RegistryState state, Supplier<SchemaResolver> resolvers, @Nullable Topic topic) {
+    SchemaCatalog(
+            Caller caller,
+            RegistryState state,
+            Supplier<SchemaResolver> resolvers,
+            ParsedSchemas cache,
+            @Nullable Topic topic) {
+        this.cache = cache;
         this.caller = caller;
         this.state = state;
         this.resolvers = resolvers;
@@ -108,6 +115,16 @@ public final class SchemaCatalog {
         return resolvers.get().parse(source(id));
     }
 
+    /** As {@link #parsed}, but returns null if the schema is not in the cache. Does not block. */
+    public @Nullable ParsedSchema cached(int id) {
+        return cache.find(resolvers.get().input(source(id)));
+    }
+
+    /** Estimates the memory of a parsed schema. It is also a measure of the work to parse it. */
+    public long parsedBytes(int id) {
+        return ParsedSchemas.weigh(resolvers.get().input(source(id)));
+    }
+
     /** Returns the metadata and the rule set that another registry has stored with a schema. Clients apply them. */
     public Map<String, @Nullable Object> dataContract(int id) {
         return state.dataContract(withId(id).iterator().next());
@@ -134,7 +151,7 @@ public final class SchemaCatalog {
         List<SchemaVersion> versions = versions(subject, includeDeleted);
         return resolvers
                 .get()
-                .match(prepare(source, normalize), versions)
+                .match(prepare(source, normalize || state.normalizes(subject)), versions)
                 .orElseThrow(
                         () -> RegistryError.SCHEMA_NOT_FOUND.with("Schema not found in subject '" + subject + "'."));
     }
@@ -142,7 +159,7 @@ public final class SchemaCatalog {
     /** Returns the reasons why a registration of the schema would be refused as incompatible. */
     public List<String> check(String subject, SchemaSource source) {
         requireVisible(subject);
-        return resolvers.get().incompatibilities(prepare(source, false), subject);
+        return resolvers.get().incompatibilities(prepare(source, state.normalizes(subject)), subject);
     }
 
     /** Returns the incompatibilities with one version, in the directions of the subject's level. */
@@ -166,6 +183,12 @@ public final class SchemaCatalog {
     public Optional<Compatibility> ownCompatibility(@Nullable String subject) {
         requireVisible(subject);
         return state.ownCompatibility(subject);
+    }
+
+    /** Returns the setting {@code normalize}, which applies to each registration and lookup. */
+    public Optional<Boolean> ownNormalize(@Nullable String subject) {
+        requireVisible(subject);
+        return state.ownNormalize(subject);
     }
 
     public Mode mode(@Nullable String subject) {

@@ -2,7 +2,9 @@ package io.millrace.schemas.registry;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.Topic;
@@ -11,6 +13,7 @@ import io.millrace.broker.name.Namespace;
 import io.millrace.broker.ops.Metrics;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.FaultException;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.schemas.state.AdoptionCheck;
 import io.millrace.schemas.state.Compatibility;
@@ -46,6 +49,7 @@ public final class SchemaRegistry {
     private final Core core;
     private final Router router;
     private final NamespaceThreads threads;
+    private final NamespaceThreads parsers;
     private final RegistryCache cache;
     private final RegistryReader reader;
     private final RegistryViews views;
@@ -62,6 +66,7 @@ public final class SchemaRegistry {
         this.core = core;
         this.router = router;
         this.threads = threads;
+        this.parsers = threads.withLimit(1);
         this.cache = new RegistryCache(maxViewBytes);
         this.reader = new RegistryReader(core.metadata(), core.partitions(), router, maxViewBytes);
         this.views = new RegistryViews(reader, cache, readers);
@@ -83,6 +88,11 @@ public final class SchemaRegistry {
 
     public Executor executor(Namespace namespace) {
         return threads.of(namespace);
+    }
+
+    /** Returns where decoders parse schemas. They take turns on one thread, so that they do not delay requests. */
+    public Executor parser(Namespace namespace) {
+        return parsers.of(namespace);
     }
 
     /** Returns a catalog with every change that any broker has acknowledged. */
@@ -121,7 +131,9 @@ public final class SchemaRegistry {
         Decision<SchemaVersion> decision =
                 write(caller, Operation.WRITE, request.subject(), "register a schema", changes -> {
                     catalog(caller, changes.resolver().state()).requireReferences(request.source());
-                    Decision<SchemaVersion> next = changes.register(request, writer.epoch(caller.namespace()));
+                    Decision<SchemaVersion> next = changes.register(
+                            request,
+                            writer.epoch(caller.namespace(), changes.resolver().state()));
                     if (!next.records().isEmpty()) {
                         core.admission().tenant(caller).requireStorage();
                     }
@@ -157,15 +169,17 @@ public final class SchemaRegistry {
                 .result();
     }
 
-    /** Sets the level, or removes it if it is null. Returns the previous effective level. */
+    /** Changes the settings that are not null, or removes both if both are null. Returns the previous effective level. */
     @CanIgnoreReturnValue
-    public Compatibility setCompatibility(Caller caller, @Nullable String subject, @Nullable Compatibility level) {
+    public Compatibility configure(
+            Caller caller, @Nullable String subject, @Nullable Compatibility level, @Nullable Boolean normalize) {
         return write(
                         caller,
                         Operation.ALTER_CONFIGS,
                         subject,
-                        "compatibility=" + Objects.toString(level, "default"),
-                        changes -> changes.setCompatibility(subject, level))
+                        "compatibility=" + Objects.toString(level, normalize == null ? "default" : "unchanged")
+                                + (normalize == null ? "" : ", normalize=" + normalize),
+                        changes -> changes.configure(subject, level, normalize))
                 .result();
     }
 
@@ -201,7 +215,8 @@ public final class SchemaRegistry {
                     Operation.ALTER_CONFIGS,
                     null,
                     "adopt",
-                    changes -> changes.adopt(writer.epoch(caller.namespace())));
+                    changes -> changes.adopt(
+                            writer.epoch(caller.namespace(), changes.resolver().state())));
         }
         List<String> subjects = state.all(false).map(SchemaVersion::subject).toList();
         return new Adoption(new HashSet<>(subjects).size(), subjects.size(), check.count(), check.problems(), wasOwned);
@@ -215,12 +230,29 @@ public final class SchemaRegistry {
             Function<RegistryChanges, Decision<T>> decide) {
         long deadlineNanos = router.deadline(WRITE_TIMEOUT);
         long maxHeapBytes = reader.maxHeapBytes() / 2;
-        return caller.change(operation, SchemaCatalog.resource(subject))
+        return change(caller, operation, subject)
                 .with((subject == null ? "schema registry" : "subject " + subject) + ": " + action)
                 .get(() -> writer.write(
                         caller.namespace(),
                         state -> decide.apply(new RegistryChanges(resolver(state, deadlineNanos), maxHeapBytes)),
                         deadlineNanos));
+    }
+
+    /** A subject need not belong to a topic that exists, so a refusal names the rule that is missing. */
+    private static Change change(Caller caller, Operation operation, @Nullable String subject) {
+        Resource topic = SchemaCatalog.resource(subject);
+        try {
+            return caller.change(operation, topic);
+        } catch (FaultException e) {
+            throw Faults.failed(
+                    e.fault().code(),
+                    e.fault().resource(),
+                    "Changing " + (subject == null ? "the schema registry" : "subject '" + subject + "'")
+                            + " requires the "
+                            + operation + " permission on " + topic
+                            + ", which need not exist. An administrator can grant it with 'millrace allow'.",
+                    e);
+        }
     }
 
     private RegistryState currentState(Caller caller) {
@@ -233,23 +265,28 @@ public final class SchemaRegistry {
     }
 
     private SchemaCatalog catalog(Caller caller, RegistryState state) {
+        Topic topic = reader.topic(caller.namespace());
         return new SchemaCatalog(
                 caller,
                 state,
                 () -> resolver(state, router.deadline(RegistryReader.TIMEOUT)),
-                reader.topic(caller.namespace()));
+                cache.parsed,
+                topic != null && state.isEmpty() && RegistryWriter.isUnconfigured(topic) ? null : topic);
     }
 
     /** The deadline bounds a request that compares a schema with many large versions. */
     private SchemaResolver resolver(RegistryState state, long deadlineNanos) {
-        return new SchemaResolver(state, input -> {
-            if (router.clock().getAsLong() - deadlineNanos > 0) {
-                throw Faults.failed(
-                        ErrorCode.DEADLINE_EXCEEDED,
-                        RegistryReader.RESOURCE,
-                        "Timed out parsing the stored schemas. Try again, or delete unused versions permanently.");
-            }
-            return cache.parse(input);
-        });
+        return new SchemaResolver(
+                state,
+                input -> {
+                    if (router.clock().getAsLong() - deadlineNanos > 0) {
+                        throw Faults.failed(
+                                ErrorCode.DEADLINE_EXCEEDED,
+                                RegistryReader.RESOURCE,
+                                "Timed out parsing the stored schemas. Try again, or delete unused versions permanently.");
+                    }
+                    return cache.parsed.parse(input);
+                },
+                cache.fingerprints);
     }
 }

@@ -7,8 +7,11 @@ import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.state.Compatibility;
 import io.millrace.schemas.state.Mode;
 import io.millrace.schemas.state.RegistryError;
+import io.millrace.schemas.state.RegistryState;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 
 /** The paths for the compatibility level and the mode, of the registry and of subjects. */
@@ -27,28 +30,37 @@ record SettingEndpoints(SchemaRegistry registry) {
     private Object level(RegistryRequest request) {
         SchemaCatalog catalog = registry.read(request.caller());
         String subject = request.scope();
+        Optional<Boolean> normalize = catalog.ownNormalize(subject);
         if (subject != null
                 && !request.flag("defaultToGlobal")
-                && catalog.ownCompatibility(subject).isEmpty()) {
+                && catalog.ownCompatibility(subject).isEmpty()
+                && normalize.isEmpty()) {
             throw RegistryError.NO_SUBJECT_CONFIG.with(
                     "Subject '" + subject + "' has no compatibility level of its own.");
         }
-        return Map.of("compatibilityLevel", catalog.compatibility(subject).name());
+        Map<String, Object> settings = new HashMap<>();
+        settings.put("compatibilityLevel", catalog.compatibility(subject).name());
+        normalize.or(() -> catalog.ownNormalize(null)).ifPresent(value -> settings.put(RegistryState.NORMALIZE, value));
+        return settings;
     }
 
     private Object setLevel(RegistryRequest request) {
         JsonFields json = request.json();
-        if (!json.has("compatibility")) {
+        Compatibility level = json.has("compatibility") ? Compatibility.parse(json.text("compatibility")) : null;
+        Boolean normalize = json.has(RegistryState.NORMALIZE) ? json.flag(RegistryState.NORMALIZE, false) : null;
+        if (level == null && normalize == null) {
             throw RegistryError.INVALID_COMPATIBILITY.with(
-                    "Invalid compatibility level: the field 'compatibility' is missing. Other settings are not supported.");
+                    "Invalid compatibility level: the field 'compatibility' is missing. The only other setting is 'normalize'.");
         }
-        Compatibility level = Compatibility.parse(json.text("compatibility"));
-        registry.setCompatibility(request.caller(), request.scope(), level);
-        return Map.of("compatibility", level.name());
+        registry.configure(request.caller(), request.scope(), level, normalize);
+        Map<String, Object> changed = new HashMap<>();
+        Optional.ofNullable(level).ifPresent(value -> changed.put("compatibility", value.name()));
+        Optional.ofNullable(normalize).ifPresent(value -> changed.put(RegistryState.NORMALIZE, value));
+        return changed;
     }
 
     private Object removeLevel(RegistryRequest request) {
-        Compatibility previous = registry.setCompatibility(request.caller(), request.scope(), null);
+        Compatibility previous = registry.configure(request.caller(), request.scope(), null, null);
         return Map.of("compatibilityLevel", previous.name());
     }
 

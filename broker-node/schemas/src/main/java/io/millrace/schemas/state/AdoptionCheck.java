@@ -42,7 +42,9 @@ public final class AdoptionCheck {
     private void checkConfig(RecordKey key) {
         String scope = key.subject().isEmpty() ? "the registry" : "subject '" + key.subject() + "'";
         resolver.state().unknownFields(key).forEach((name, value) -> {
-            if (value != null && !value.equals(false) && !Set.of("offset", "ts").contains(name)) {
+            if (value != null
+                    && !value.equals(false)
+                    && !Set.of("offset", "ts", RegistryState.NORMALIZE).contains(name)) {
                 add("The setting '" + name + "' of " + scope + " is not supported, and has no effect.");
             }
         });

@@ -2,6 +2,7 @@ package io.millrace.schemas.state;
 
 import com.google.common.collect.Lists;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,7 @@ public record RegistryChanges(SchemaResolver resolver, long maxHeapBytes) {
     static final int MAX_ENTRIES = 100_000;
     static final long MAX_BYTES = 64 << 20;
     private static final int MAX_SUBJECT_LENGTH = 1_000;
+    private static final String LEVEL = "compatibilityLevel";
 
     /** The result of a request, which is valid once the records directly follow those of the state. */
     public record Decision<T>(T result, List<RegistryRecord> records) {}
@@ -42,7 +44,8 @@ public record RegistryChanges(SchemaResolver resolver, long maxHeapBytes) {
 
     public Decision<SchemaVersion> register(Registration request, Epoch epoch) {
         String subject = request.subject();
-        SchemaResolver.Candidate candidate = resolver.prepare(request.source(), request.normalize());
+        SchemaResolver.Candidate candidate =
+                resolver.prepare(request.source(), request.normalize() || state().normalizes(subject));
         Optional<SchemaVersion> existing = resolver.match(
                 candidate,
                 state().history(subject, false).stream()
@@ -225,10 +228,21 @@ public record RegistryChanges(SchemaResolver resolver, long maxHeapBytes) {
         return records;
     }
 
-    /** Sets the level, or removes it if it is null. The result is the previous effective level. */
-    public Decision<Compatibility> setCompatibility(@Nullable String subject, @Nullable Compatibility level) {
+    /**
+     * Changes the settings that are not null, or removes all of them if both are null. The result is the previous
+     * effective level.
+     */
+    public Decision<Compatibility> configure(
+            @Nullable String subject, @Nullable Compatibility level, @Nullable Boolean normalize) {
         requireWritable(subject);
-        return set(RecordKey.Type.CONFIG, subject, "compatibilityLevel", level, state().compatibility(subject));
+        Map<String, Object> fields = new HashMap<>();
+        if (level != null || normalize != null) {
+            Optional.ofNullable(level)
+                    .or(() -> state().ownCompatibility(subject))
+                    .ifPresent(own -> fields.put(LEVEL, own.name()));
+            Optional.ofNullable(normalize).ifPresent(value -> fields.put(RegistryState.NORMALIZE, value));
+        }
+        return set(RecordKey.Type.CONFIG, subject, LEVEL, fields, state().compatibility(subject));
     }
 
     /** Sets the mode, or removes it if it is null. The result is the previous effective mode. */
@@ -242,25 +256,31 @@ public record RegistryChanges(SchemaResolver resolver, long maxHeapBytes) {
             throw RegistryError.NOT_PERMITTED.with(
                     "Cannot import, because there are schemas already. Add force=true to import anyway.");
         }
-        return set(RecordKey.Type.MODE, subject, "mode", mode, state().mode(subject));
+        return set(
+                RecordKey.Type.MODE,
+                subject,
+                "mode",
+                mode == null ? Map.of() : Map.of("mode", mode.name()),
+                state().mode(subject));
     }
 
-    private <T extends Enum<T>> Decision<T> set(
-            RecordKey.Type type, @Nullable String subject, String field, @Nullable T value, T previous) {
+    /** Stores fields of a setting, or removes the setting if there are none. */
+    private <T> Decision<T> set(
+            RecordKey.Type type, @Nullable String subject, String field, Map<String, Object> values, T previous) {
         RecordKey key = RecordKey.of(type, subject);
         boolean exists = state().content.entries.containsKey(key);
         if (subject != null) {
             requireValidName(subject);
-            if (value == null && !exists) {
+            if (values.isEmpty() && !exists) {
                 throw RegistryError.SUBJECT_NOT_FOUND.with(
                         "Subject '" + subject + "' has no " + field + " of its own.");
             }
         }
-        if (value == null) {
+        if (values.isEmpty()) {
             return new Decision<>(previous, tombstones(key));
         }
         Map<String, @Nullable Object> json = state().unknownFields(key);
-        json.put(field, value.name());
+        json.putAll(values);
         List<RegistryRecord> records = List.of(key.with(json));
         return exists ? new Decision<>(previous, records) : withinLimits(previous, records);
     }

@@ -21,6 +21,9 @@ public final class RegistryState {
     /** The maximum length of a list of problems. */
     public static final int MAX_PROBLEMS = 100;
 
+    /** The name of a setting, in the REST API and in the topic. */
+    public static final String NORMALIZE = "normalize";
+
     private static final SchemaSource NO_SOURCE = new SchemaSource(SchemaType.AVRO, "", List.of());
 
     final StateBuilder content;
@@ -115,6 +118,26 @@ public final class RegistryState {
 
     public Compatibility compatibility(@Nullable String subject) {
         return ownCompatibility(subject).or(() -> ownCompatibility(null)).orElse(Compatibility.BACKWARD);
+    }
+
+    public Optional<Boolean> ownNormalize(@Nullable String subject) {
+        return unknownFields(RecordKey.of(RecordKey.Type.CONFIG, subject)).get(NORMALIZE) instanceof Boolean value
+                ? Optional.of(value)
+                : Optional.empty();
+    }
+
+    /** Returns whether the schemas of a subject are normalized even if a request does not say so. */
+    public boolean normalizes(String subject) {
+        return ownNormalize(subject).or(() -> ownNormalize(null)).orElse(false);
+    }
+
+    public boolean isEmpty() {
+        return content.entries.isEmpty() && content.skipped == 0 && !hasUsedIds();
+    }
+
+    /** Returns whether this registry or another one has ever assigned an ID in the topic. */
+    public boolean hasUsedIds() {
+        return content.highestId > 0;
     }
 
     public Optional<Mode> ownMode(@Nullable String subject) {

@@ -1,6 +1,9 @@
 package io.millrace.schemas.state;
 
+import com.google.common.base.Suppliers;
 import com.google.common.collect.Lists;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
 import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.schemas.format.SchemaLimits;
 import io.millrace.schemas.format.SchemaType;
@@ -12,14 +15,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
  * Parses schemas with the references of a state, and compares them with its versions.
  *
  * @param parser fails with INVALID_SCHEMA
+ * @param fingerprints remembers the hash of each stored schema's normalized text, so that it is parsed only once
  */
-public record SchemaResolver(RegistryState state, Function<Input, ParsedSchema> parser) {
+public record SchemaResolver(
+        RegistryState state, Function<Input, ParsedSchema> parser, Map<SchemaSource, HashCode> fingerprints) {
     /** The arguments of a {@link io.millrace.schemas.format.SchemaParser}. */
     public record Input(SchemaType type, String text, Map<String, String> references) {}
 
@@ -27,9 +33,14 @@ public record SchemaResolver(RegistryState state, Function<Input, ParsedSchema> 
     public record Candidate(SchemaSource source, ParsedSchema parsed, boolean isNormalized) {}
 
     public ParsedSchema parse(SchemaSource source) {
+        return parser.apply(input(source));
+    }
+
+    /** Returns a schema with the texts of its references. */
+    public Input input(SchemaSource source) {
         Map<String, String> texts = new LinkedHashMap<>();
         collect(source, new HashSet<>(), texts);
-        return parser.apply(new Input(source.type(), source.text(), texts));
+        return new Input(source.type(), source.text(), texts);
     }
 
     /** If a name occurs with several versions, a schema's own reference takes precedence over indirect ones. */
@@ -93,22 +104,40 @@ public record SchemaResolver(RegistryState state, Function<Input, ParsedSchema> 
     /** Returns the last of some versions that has the candidate's schema. */
     public Optional<SchemaVersion> match(Candidate candidate, List<SchemaVersion> versions) {
         List<SchemaVersion> newestFirst = Lists.reverse(versions);
+        Supplier<HashCode> wanted = Suppliers.memoize(() -> fingerprint(candidate.parsed()));
         return newestFirst.stream()
                 .filter(version -> version.source().equals(candidate.source()))
                 .findFirst()
                 .or(() -> newestFirst.stream()
-                        .filter(version -> isEquivalent(candidate, version.source()))
+                        .filter(version -> isEquivalent(candidate, wanted, version.source()))
                         .findFirst());
     }
 
+    private static HashCode fingerprint(ParsedSchema schema) {
+        return Hashing.murmur3_128().hashUnencodedChars(schema.normalizedText());
+    }
+
+    /** The map is not locked while the schema is parsed. */
+    private HashCode fingerprint(SchemaSource stored) {
+        HashCode hash = fingerprints.get(stored);
+        if (hash == null) {
+            hash = fingerprint(parse(stored));
+            fingerprints.put(stored, hash);
+        }
+        return hash;
+    }
+
     /** A stored text that is not canonical comes from another registry, which may also have sorted it. */
-    private boolean isEquivalent(Candidate candidate, SchemaSource stored) {
+    private boolean isEquivalent(Candidate candidate, Supplier<HashCode> wanted, SchemaSource stored) {
         if (stored.type() != candidate.source().type()
                 || !Set.copyOf(stored.references())
                         .equals(Set.copyOf(candidate.source().references()))) {
             return false;
         }
         try {
+            if (!fingerprint(stored).equals(wanted.get())) {
+                return false;
+            }
             ParsedSchema parsed = parse(stored);
             boolean ignoresOrder =
                     candidate.isNormalized() || !parsed.canonicalText().equals(stored.text());

@@ -69,6 +69,12 @@ final class AvroRecordsTest {
             {'type':'string','logicalType':'date'} | 0261 | 'a'
             {'type':'bytes','logicalType':'decimal','precision':9,'scale':9} | 0a | 0.000000010
             {'type':'fixed','name':'F','size':3,'logicalType':'decimal','precision':4,'scale':2} | ffff9c | -1.00
+            {'type':'fixed','name':'F','size':1,'logicalType':'decimal','precision':'2','scale':'2'} | 0a | 0.10
+            ['null',{'type':'bytes','logicalType':'big-decimal'}] | 0208049c4004 | -255.36
+            {'type':'bytes','logicalType':'big-decimal'} | 020105 | 1E+3
+            {'type':'bytes','logicalType':'big-decimal'} | feffffff0f | '/v///w8='
+            {'type':'fixed','name':'U','size':16,'logicalType':'uuid'} | 000102030405060708090a0b0c0d0e0f | '00010203-0405-0607-0809-0a0b0c0d0e0f'
+            'double' | 0000000000000080 | -0.0
             """)
     void aValueHasOneFormInBothDirections(String type, String hex, String value) throws Exception {
         assertThat(decode(type, hex)).isEqualTo(json(value));

@@ -120,8 +120,8 @@ final class AvroSchemaTest {
         assertThatThrownBy(() -> parse("{'type':'array','items':".repeat(101) + "'int'" + "}".repeat(101)))
                 .hasMessageContainingAll("nesting", "100");
         assertThatThrownBy(() -> parse("'\0i\0n\0t\0'\0")).hasMessageContaining("UTF-16");
-        assertThatThrownBy(() -> AvroSchema.parse(MONEY, copies(101, MONEY)))
-                .hasMessageContaining("101 direct and indirect");
+        assertThatThrownBy(() -> AvroSchema.parse(MONEY, copies(1_001, MONEY)))
+                .hasMessageContaining("1001 direct and indirect");
         assertThatThrownBy(() -> AvroSchema.parse(MONEY, copies(5, MONEY + " ".repeat(1_000_000))))
                 .hasMessageContaining("with its references");
     }

@@ -65,6 +65,13 @@ public final class Mutations {
         for (int i = 0; i < ROUNDS; i++) {
             byte[] bytes = mutate(payload);
             assertTypedAndBounded(HexFormat.of().formatHex(bytes), () -> JSON.readTree(Payloads.decode(schema, bytes)));
+            assertTypedAndBounded(
+                    HexFormat.of().formatHex(bytes), () -> JSON.readTree(Payloads.decodeExact(schema, bytes)));
+            String exact = mutate(Payloads.decodeExact(schema, payload));
+            assertTypedAndBounded(
+                    exact,
+                    () -> JSON.readTree(Payloads.decodeExact(
+                            schema, schema.encode(exact, null, true).payload())));
             String text = mutate(json);
             assertTypedAndBounded(text, () -> assertDecodes(schema, schema.encode(text, null)));
         }

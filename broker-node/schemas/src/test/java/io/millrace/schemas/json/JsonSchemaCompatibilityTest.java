@@ -42,6 +42,8 @@ final class JsonSchemaCompatibilityTest {
             {} | {'required':['a']} | 'f.a': it is 'required'
             {} | {'properties':{'a':{'type':'string'}}} | 'f.a': the reader restricts it
             {} | {'additionalProperties':false} | additionalProperties
+            {'properties':{'a':{'type':'string'}},'unevaluatedProperties':false} | {'unevaluatedProperties':false} | 'f.a': the writer allows it
+            {'allOf':[{'properties':{'a':{'type':'string'}}}],'unevaluatedProperties':false} | {'unevaluatedProperties':false} | 'f.a': the writer allows it
             {'properties':{'a':{}},'additionalProperties':false} | {'additionalProperties':false} | 'f.a': the writer allows it
             {'patternProperties':{'a':{'minimum':1}}} | {'patternProperties':{'a':{'minimum':2}}} | 'minimum'
             {'items':{'type':'number'}} | {'items':[{'type':'integer'}],'additionalItems':false} | 'f[0]'
@@ -68,6 +70,14 @@ final class JsonSchemaCompatibilityTest {
                 .first()
                 .asString()
                 .contains("'kind'", "40");
+    }
+
+    @Test
+    void aConditionalUnevaluatedKeywordIsNamedAsTheObstacle() throws Exception {
+        String rest = "'anyOf':[{'required':['b']},{}],'unevaluatedProperties':false}";
+        assertThat(parse("{'properties':{'a':{'type':'string'}}," + rest).incompatibilitiesWith(parse("{" + rest)))
+                .isNotEmpty()
+                .allMatch(reason -> reason.contains("'unevaluatedProperties' cannot be checked"));
     }
 
     @Test

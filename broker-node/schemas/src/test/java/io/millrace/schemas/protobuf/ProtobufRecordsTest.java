@@ -99,7 +99,7 @@ final class ProtobufRecordsTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             0208                    | message indexes
-            00 7801                 | Order has no field with the number 15
+            00 4202 7801            | Timestamp has no field with the number 15
             00 6a02 1001            | Field 'parent.name': the data has another type
             00 12ffffffff07         | Field 'name': the data is truncated
             00 1201ff               | Field 'name': the data is truncated or malformed
@@ -128,6 +128,7 @@ final class ProtobufRecordsTest {
             {"name":"\\ud800"}     | Field 'name': the text has half
             {"wait":"0.0000000019s"} | Field 'wait': expected a duration
             {"price":1e900}        | Field 'price': the decimal
+            {"@unknown":"CAE="}    | Field '@unknown': expected fields in Base64 that Order does not declare
             """)
     void invalidJsonNamesTheField(String json, String reason) {
         assertThatThrownBy(() -> parse(Protos.ORDER).encode(json, null))
@@ -165,5 +166,15 @@ final class ProtobufRecordsTest {
     @AlsoNightly
     void mutatedRecordsGiveTypedErrors(long seed) throws Exception {
         new Mutations(seed).checkRecords(parse(Protos.ORDER), Protos.ORDER_JSON);
+    }
+
+    @Test
+    void unknownFieldsAreShownAndStoredAgain() throws Exception {
+        ParsedSchema schema = proto3("message M { int32 a = 1; }");
+        String json = decode(schema, "00 0801 1002 1a0178");
+        assertThat(json).isEqualTo(json("{'a':1,'@unknown':'EAIaAXg='}"));
+        assertThat(schema.encode(json, null)).asHexString().isEqualTo("00080110021A0178");
+        assertThat(Mutations.assertTypedAndBounded("groups", () -> decode(schema, "00" + "13".repeat(200_000))))
+                .contains("malformed");
     }
 }

@@ -48,7 +48,7 @@ final class RegistryChangesTest {
     })
     void aLevelSelectsDirectionsAndVersions(
             Compatibility level, boolean widens, boolean narrows, boolean checksOnlyTheLatest) {
-        log.change(changes -> changes.setCompatibility("s", level));
+        log.change(changes -> changes.configure("s", level, null));
         log.register("s", withField("long"));
         assertThat(List.of(accepts("double"), accepts("int"))).containsExactly(widens, narrows);
         log.register("s", withField(""));
@@ -79,7 +79,7 @@ final class RegistryChangesTest {
     @Test
     void recordsHaveTheKeysOfOtherRegistries() {
         log.register("s", avro("'int'"));
-        log.change(changes -> changes.setCompatibility(null, Compatibility.FULL));
+        log.change(changes -> changes.configure(null, Compatibility.FULL, null));
         log.change(changes -> changes.deleteSubject("s", false));
         assertThat(log.records)
                 .map(record -> record.key()
@@ -172,12 +172,41 @@ final class RegistryChangesTest {
 
     @Test
     void indirectReferencesAreLimited() {
-        log.register("s0", fixed(1));
-        for (int i = 1; i <= 100; i++) {
-            log.register("s" + i, fixed(i + 1, new SchemaReference("F" + i, "s" + (i - 1), 1)));
+        StateBuilder chain = RegistryState.EMPTY.toBuilder();
+        for (int i = 0; i <= 1_000; i++) {
+            SchemaSource source = i == 0 ? fixed(1) : fixed(i + 1, new SchemaReference("F" + i, "s" + (i - 1), 1));
+            SchemaVersion version = new SchemaVersion("s" + i, 1, i + 1, source, false);
+            chain.apply(i, RecordKey.of(version).with(version.toJson()));
         }
+        log.state = chain.build();
+        log.register("top", fixed(2_000, new SchemaReference("F1000", "s999", 1)));
         assertRefused(
-                42201, "more than 100", () -> log.register("top", fixed(200, new SchemaReference("F101", "s100", 1))));
+                42201,
+                "more than 1000",
+                () -> log.register("top", fixed(2_000, new SchemaReference("F1001", "s1000", 1))));
+    }
+
+    @Test
+    void aRegistrationDoesNotParseAllEarlierVersionsAgain() {
+        log.change(changes -> changes.configure(null, Compatibility.NONE, null));
+        for (int size = 1; size <= 50; size++) {
+            log.parses = 0;
+            log.register("s", fixed(size));
+            assertThat(log.parses).isLessThanOrEqualTo(3);
+        }
+    }
+
+    @Test
+    void theSettingNormalizeOfAnotherRegistryApplies() {
+        log.append("{'keytype':'CONFIG','subject':null,'magic':0}", "{'compatibilityLevel':'NONE','normalize':true}");
+        log.change(changes -> changes.configure("exact", null, false));
+        assertThat(new AdoptionCheck(log.resolver()).problems()).isEmpty();
+        for (String subject : List.of("s", "exact")) {
+            log.register(subject, avro("{'type':'int','b':1,'a':1}"));
+            log.register(subject, avro("{'type':'int','a':1,'b':1}"));
+        }
+        assertThat(log.state.history("s", false)).hasSize(1);
+        assertThat(log.state.history("exact", false)).hasSize(2);
     }
 
     @Test
@@ -185,7 +214,7 @@ final class RegistryChangesTest {
         SchemaVersion first = log.register("a", fixed(1));
         log.maxHeapBytes = log.state.heapBytes();
         assertRefused(42205, "heap", () -> log.register("b", fixed(2)));
-        assertRefused(42205, "heap", () -> log.change(changes -> changes.setCompatibility("b", Compatibility.NONE)));
+        assertRefused(42205, "heap", () -> log.change(changes -> changes.configure("b", Compatibility.NONE, null)));
         assertThat(log.register("a", fixed(1))).isEqualTo(first);
         log.change(changes -> changes.deleteSubject("a", false));
         log.change(changes -> changes.deleteSubject("a", true));

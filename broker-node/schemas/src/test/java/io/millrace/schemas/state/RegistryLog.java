@@ -2,12 +2,14 @@ package io.millrace.schemas.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.hash.HashCode;
 import com.google.protobuf.ByteString;
 import io.millrace.schemas.avro.AvroSchema;
 import io.millrace.schemas.format.InvalidSchemaException;
 import io.millrace.schemas.format.SchemaType;
 import io.millrace.schemas.state.RegistryChanges.Decision;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +19,8 @@ import java.util.function.Function;
 final class RegistryLog {
     final List<RegistryRecord> records = new ArrayList<>();
     RegistryState state = RegistryState.EMPTY;
+    final IdentityHashMap<SchemaSource, HashCode> fingerprints = new IdentityHashMap<>();
+    int parses;
     long epoch;
     long nowMillis;
     long maxHeapBytes = Long.MAX_VALUE;
@@ -30,13 +34,17 @@ final class RegistryLog {
     }
 
     SchemaResolver resolver() {
-        return new SchemaResolver(state, input -> {
-            try {
-                return AvroSchema.parse(input.text(), input.references());
-            } catch (InvalidSchemaException e) {
-                throw RegistryException.invalidSchema(String.valueOf(e.getMessage()));
-            }
-        });
+        return new SchemaResolver(
+                state,
+                input -> {
+                    parses++;
+                    try {
+                        return AvroSchema.parse(input.text(), input.references());
+                    } catch (InvalidSchemaException e) {
+                        throw RegistryException.invalidSchema(String.valueOf(e.getMessage()));
+                    }
+                },
+                fingerprints);
     }
 
     <T> T change(Function<RegistryChanges, Decision<T>> decide) {

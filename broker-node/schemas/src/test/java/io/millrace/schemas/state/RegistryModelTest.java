@@ -24,7 +24,7 @@ final class RegistryModelTest {
     @AlsoNightly
     void idsAndVersionsSurviveDeletionsAndCompaction(long seed) {
         Random random = new Random(seed);
-        log.change(changes -> changes.setCompatibility(null, Compatibility.NONE));
+        log.change(changes -> changes.configure(null, Compatibility.NONE, null));
         for (int step = 0; step < 150; step++) {
             String subject = "s" + random.nextInt(3);
             switch (random.nextInt(7)) {

@@ -26,8 +26,10 @@ public final class DecodedWire {
         if (decoded == null) {
             return Optional.empty();
         }
-        DecodedData.Builder wire =
-                DecodedData.newBuilder().setSchemaId(decoded.schemaId()).setProblem(decoded.problem());
+        DecodedData.Builder wire = DecodedData.newBuilder()
+                .setSchemaId(decoded.schemaId())
+                .setProblem(decoded.problem())
+                .setTypeName(decoded.typeName());
         byte[] json = decoded.json();
         if (json != null) {
             int end = Math.min(json.length, maxBytes);
@@ -47,13 +49,14 @@ public final class DecodedWire {
             throw Faults.invalid(
                     "", "A request can decode at most " + MAX_RECORDS + " records. Send several requests.");
         }
-        DecodeResponse.Builder response = DecodeResponse.newBuilder();
+        DecodeResponse.Builder response = DecodeResponse.newBuilder().setExact(request.getExact());
         for (DecodeRequest.Record record : request.getRecordsList()) {
             DecodeResponse.Record.Builder result = response.addRecordsBuilder();
-            of(decoder.key(record.getKey().toByteArray()), Integer.MAX_VALUE).ifPresent(result::setKey);
-            of(decoder.value(record.getValue().toByteArray()), Integer.MAX_VALUE)
+            of(decoder.key(record.getKey().toByteArray(), request.getExact()), Integer.MAX_VALUE)
+                    .ifPresent(result::setKey);
+            of(decoder.value(record.getValue().toByteArray(), request.getExact()), Integer.MAX_VALUE)
                     .ifPresent(result::setValue);
-            if (decoder.outputBytes() >= RESPONSE_BYTES) {
+            if (decoder.workBytes() >= RESPONSE_BYTES) {
                 break;
             }
         }

@@ -241,7 +241,8 @@ public final class FetchService implements FetchServiceGrpc.AsyncService, Bindab
             Topic topic = core.partitions().topic(Callers.current(), request.getTopic());
             SubscribeStart offsets = new SubscribeStart(queries -> listOffsets(queries, forwarding), start.claims());
             SearchPlan plan = SearchPlan.of(topic, request, offsets);
-            RecordDecoder decoder = new RecordDecoder(schemas, Callers.current(), false);
+            RecordDecoder decoder =
+                    new RecordDecoder(schemas, Callers.current(), false, Context.current()::isCancelled);
             ConnectionBuffers.Hold memory = RequestMemory.ofCurrentCall().keep(0);
             Context.current().addListener(ended -> memory.close(), Runnable::run);
             stream(new RecordSearch(request, plan, decoder, memory, deadlines), forwarding, responses);
@@ -255,7 +256,8 @@ public final class FetchService implements FetchServiceGrpc.AsyncService, Bindab
         Unary.answer(
                 responses,
                 errors,
-                () -> DecodedWire.response(request, new RecordDecoder(schemas, Callers.current(), true)));
+                () -> DecodedWire.response(
+                        request, new RecordDecoder(schemas, Callers.current(), true, Context.current()::isCancelled)));
     }
 
     private <R extends MessageLite> void stream(

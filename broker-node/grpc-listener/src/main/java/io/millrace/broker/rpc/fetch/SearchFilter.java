@@ -8,9 +8,12 @@ import io.millrace.record.RecordContent;
 import io.millrace.record.RecordHeader;
 import io.millrace.schemas.decode.Decoded;
 import io.millrace.schemas.decode.RecordDecoder;
+import io.millrace.v1.FieldFilter;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.UnparsedRecords;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class SearchFilter {
     private static final int MAX_FILTERS = 16;
     private static final int MAX_TEXT_BYTES = 1_024;
+    private static final String TYPE_PATH = "@type";
 
     private final SearchRequest request;
     private final RecordDecoder decoder;
@@ -27,6 +31,7 @@ public final class SearchFilter {
     private final @Nullable TextPattern text;
     private final List<SubscriptionFilter> headers;
     private final List<FieldPattern> fields;
+    private final Map<String, Boolean> pathsFound = new HashMap<>();
     private long unparsedCount;
     private String unparsedReason = "";
 
@@ -95,6 +100,7 @@ public final class SearchFilter {
         return UnparsedRecords.newBuilder()
                 .setCount(unparsedCount)
                 .setReason(unparsedReason)
+                .putAllPathsFound(pathsFound)
                 .build();
     }
 
@@ -132,16 +138,36 @@ public final class SearchFilter {
         }
         Decoded decoded = decoder.value(value);
         byte[] json = json(decoded);
-        for (FieldPattern field : fields) {
-            FieldPattern.Result result = field.test(json == null ? value : json);
-            if (result == FieldPattern.Result.MISMATCH) {
-                return false;
+        boolean mayMatch = true;
+        for (int i = 0; i < fields.size(); i++) {
+            FieldFilter filter = request.getFields(i);
+            // After a mismatch, the only open question is whether any record has the path.
+            if (!mayMatch && pathsFound.getOrDefault(filter.getPath(), false)) {
+                continue;
             }
-            if (result == FieldPattern.Result.NOT_JSON && !noteProblem(decoded)) {
+            FieldPattern.Result result = withType(fields.get(i).test(json == null ? value : json), filter, decoded);
+            if (result != FieldPattern.Result.NOT_JSON) {
+                pathsFound.merge(filter.getPath(), result != FieldPattern.Result.ABSENT, Boolean::logicalOr);
+                mayMatch &= result == FieldPattern.Result.MATCH;
+            } else if (!noteProblem(decoded)) {
                 parseProblem = "The value is not a JSON object or array.";
             }
         }
-        return true;
+        return mayMatch;
+    }
+
+    /** The path {@code @type} also matches the type of a decoded value, with or without its package. */
+    private static FieldPattern.Result withType(
+            FieldPattern.Result inJson, FieldFilter filter, @Nullable Decoded decoded) {
+        if (inJson == FieldPattern.Result.MATCH
+                || decoded == null
+                || decoded.typeName().isEmpty()
+                || !filter.getPath().equals(TYPE_PATH)) {
+            return inJson;
+        }
+        return !filter.hasValue() || ("." + decoded.typeName()).endsWith("." + filter.getValue())
+                ? FieldPattern.Result.MATCH
+                : FieldPattern.Result.MISMATCH;
     }
 
     private static byte @Nullable [] json(@Nullable Decoded decoded) {

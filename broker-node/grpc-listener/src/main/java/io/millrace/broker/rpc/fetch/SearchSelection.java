@@ -34,8 +34,8 @@ final class SearchSelection implements RecordMessages.Selection {
     @Override
     public boolean matches(BatchReader record) {
         // A few stored bytes can decode to megabytes, so the size of a fetch does not limit the work.
-        if (decoder.outputBytes() >= pauseAtBytes) {
-            pauseAtBytes = decoder.outputBytes() + DecodedWire.WORK_BYTES;
+        if (decoder.workBytes() >= pauseAtBytes) {
+            pauseAtBytes = decoder.workBytes() + DecodedWire.WORK_BYTES;
             throw new DecodingPausedException(CompletableFuture.completedFuture(true));
         }
         return filter.matches(record);

@@ -194,7 +194,7 @@ record MessagePages(QueueCore queues, OperatorRequests routed, RecordDecoder dec
     }
 
     private boolean isFull(long pageBytes) {
-        return pageBytes >= PAGE_BYTES || decoder.outputBytes() >= DecodedWire.WORK_BYTES;
+        return pageBytes >= PAGE_BYTES || decoder.workBytes() >= DecodedWire.WORK_BYTES;
     }
 
     private BrowsedMessage message(

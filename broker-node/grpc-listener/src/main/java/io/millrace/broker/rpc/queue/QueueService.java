@@ -1,5 +1,6 @@
 package io.millrace.broker.rpc.queue;
 
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.millrace.broker.access.Caller;
@@ -276,7 +277,11 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         Unary.answer(
                 responses,
                 errors,
-                () -> new MessagePages(queues, routed(), new RecordDecoder(schemas, Callers.current(), true), deadlines)
+                () -> new MessagePages(
+                                queues,
+                                routed(),
+                                new RecordDecoder(schemas, Callers.current(), true, Context.current()::isCancelled),
+                                deadlines)
                         .browse(request));
     }
 

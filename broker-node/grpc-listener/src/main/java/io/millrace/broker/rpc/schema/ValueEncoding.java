@@ -21,7 +21,8 @@ record ValueEncoding(LongSupplier nanos) {
         if (request.getValuesCount() > MAX_VALUES) {
             throw Faults.invalid("", "The request has more than " + MAX_VALUES + " values. Send smaller requests.");
         }
-        EncodeValuesResponse.Builder response = EncodeValuesResponse.newBuilder();
+        EncodeValuesResponse.Builder response =
+                EncodeValuesResponse.newBuilder().setExact(request.getExact());
         long startNanos = nanos.getAsLong();
         long bytes = 0;
         for (ByteString json : request.getValuesList()) {
@@ -42,14 +43,18 @@ record ValueEncoding(LongSupplier nanos) {
                     .build();
         }
         try {
-            byte[] payload =
-                    schema.encode(json.toStringUtf8(), request.getMessage().isEmpty() ? null : request.getMessage());
+            ParsedSchema.Encoded encoded = schema.encode(
+                    json.toStringUtf8(),
+                    request.getMessage().isEmpty() ? null : request.getMessage(),
+                    request.getExact());
+            byte[] payload = encoded.payload();
             ByteBuffer value = ByteBuffer.allocate(1 + Integer.BYTES + payload.length)
                     .put((byte) 0)
                     .putInt(request.getId())
                     .put(payload);
             return EncodedValue.newBuilder()
                     .setEncoded(ByteString.copyFrom(value.flip()))
+                    .setWarning(encoded.warning())
                     .build();
         } catch (InvalidDataException e) {
             return EncodedValue.newBuilder()

@@ -316,7 +316,8 @@ final class FetchSubscriptionTest {
                             throw new AssertionError("No record has a schema");
                         },
                         CompletableFuture::new,
-                        false),
+                        Runnable::run,
+                        () -> false),
                 new ConnectionBuffers(0, 0, Duration.ZERO, nanos::get).account().hold(null),
                 new Deadlines(Duration.ofSeconds(30), nanos::get));
     }

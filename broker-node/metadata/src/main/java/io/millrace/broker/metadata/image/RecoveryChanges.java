@@ -9,7 +9,7 @@ import java.util.TreeMap;
 public final class RecoveryChanges {
     // Each gap is far more than the lost brokers can have used beyond the state of a survivor.
     public static final long TERM_GAP = 100_000;
-    private static final long VERSION_GAP = 1L << 32;
+    static final long VERSION_GAP = 1L << 32;
     private static final long PRODUCER_ID_GAP = 1L << 30;
     private static final long BACKUP_GAP = 1_000_000;
 

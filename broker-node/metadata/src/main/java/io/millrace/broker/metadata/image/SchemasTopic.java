@@ -1,6 +1,7 @@
 package io.millrace.broker.metadata.image;
 
 import com.google.common.collect.Maps;
+import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.RestoreRow;
@@ -121,14 +122,27 @@ public final class SchemasTopic {
     /**
      * Returns whether records that assigned IDs may have been lost. A recovery, a restore and a promotion each raise the
      * leader epoch by at least {@link RecoveryChanges#TERM_GAP}. Four reassignments do so too, which only wastes IDs.
-     * Without a stored epoch, any restore in the cluster counts, because its restore point may be older than the topic.
+     * Without a stored epoch, any restore, recovery or failover counts, because the first registration may be lost.
      *
      * @param storedEpoch the leader epoch in which the last ID was assigned, or {@link #NO_EPOCH}
      * @param epoch the present leader epoch
      */
     public static boolean mayHaveLostIds(ClusterImage image, Topic topic, long storedEpoch, long epoch) {
-        return storedEpoch == NO_EPOCH
-                ? topic.mode().isFailover() || image.backups().restore().getState() != RestoreRow.State.NONE
-                : Math.abs(epoch - storedEpoch) >= RecoveryChanges.TERM_GAP;
+        if (storedEpoch != NO_EPOCH) {
+            return Math.abs(epoch - storedEpoch) >= RecoveryChanges.TERM_GAP;
+        }
+        // The base of the epoch also rises with moves and promotions that lose nothing, so only the term counts here.
+        long term = epoch - topic.partitions().get(0).epochBase();
+        return topic.mode().isFailover()
+                || image.backups().restore().getState() != RestoreRow.State.NONE
+                || term >= RecoveryChanges.TERM_GAP
+                || image.version() >= RecoveryChanges.VERSION_GAP
+                || (topic.mirror() == null && hasFailedOver(image, topic.namespace()));
+    }
+
+    private static boolean hasFailedOver(ClusterImage image, Namespace namespace) {
+        return image.topics().all().stream()
+                .anyMatch(topic ->
+                        topic.namespace().equals(namespace) && topic.mode().isFailover());
     }
 }

@@ -84,12 +84,42 @@ final class SchemasTopicTest {
         ClusterImage restored =
                 image.next().backups(image.backups().withRestore(done)).build();
         Topic failedOver = topic.withMode(topic.mode().asFailover(true));
+        Topic.Partition first = topic.partitions().get(0);
+        Topic promoted = topic.withPartitions(List.of(
+                new Topic.Partition(first.keys(), List.of(), List.of(new Topic.Link(first.shard(), 0, 1_000_000)))));
 
-        assertThat(SchemasTopic.mayHaveLostIds(image, topic, SchemasTopic.NO_EPOCH, 1_000_001))
+        assertThat(SchemasTopic.mayHaveLostIds(image, promoted, SchemasTopic.NO_EPOCH, 1_000_001))
                 .isFalse();
-        assertThat(SchemasTopic.mayHaveLostIds(image, failedOver, SchemasTopic.NO_EPOCH, 1_000_001))
+        assertThat(SchemasTopic.mayHaveLostIds(image, failedOver, SchemasTopic.NO_EPOCH, 1))
                 .isTrue();
-        assertThat(SchemasTopic.mayHaveLostIds(restored, topic, SchemasTopic.NO_EPOCH, 1_000_001))
+        assertThat(SchemasTopic.mayHaveLostIds(restored, topic, SchemasTopic.NO_EPOCH, 1))
+                .isTrue();
+    }
+
+    @Test
+    void aFirstRegistrationMayBeLostInARecoveryOrInAFailoverWithoutTheTopic() {
+        ClusterImage recovered = RecoveryChanges.continued(image, List.of(), 1);
+        Topic other = new Topic(
+                new UUID(4, 4),
+                Namespace.DEFAULT,
+                "orders",
+                Topic.State.LIVE,
+                Placement.RANGES,
+                1,
+                topic.partitions(),
+                Map.of(),
+                Map.of(),
+                List.of(),
+                Map.of());
+        ClusterImage failedOver = image.withTopic(other.withMode(other.mode().asFailover(true)));
+
+        assertThat(SchemasTopic.mayHaveLostIds(image.withTopic(other), topic, SchemasTopic.NO_EPOCH, 1))
+                .isFalse();
+        assertThat(SchemasTopic.mayHaveLostIds(image, topic, SchemasTopic.NO_EPOCH, 1 + RecoveryChanges.TERM_GAP))
+                .isTrue();
+        assertThat(SchemasTopic.mayHaveLostIds(recovered, topic, SchemasTopic.NO_EPOCH, 1))
+                .isTrue();
+        assertThat(SchemasTopic.mayHaveLostIds(failedOver, topic, SchemasTopic.NO_EPOCH, 1))
                 .isTrue();
     }
 }

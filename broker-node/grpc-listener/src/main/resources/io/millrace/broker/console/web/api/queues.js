@@ -49,7 +49,7 @@ export async function browseQueue(request, options) {
   const deadline = performance.now() + (request.search ? SEARCH_MILLIS : 0);
   /** @type {Api.BrowsedMessage[]} */
   const found = [];
-  const unparsed = { count: 0, reason: '' };
+  const unparsed = { count: 0, reason: '', pathsFound: /** @type {Record<string, boolean>} */ ({}) };
   let examined = 0;
   let { partition, fromOffset } = request;
   do {
@@ -58,6 +58,7 @@ export async function browseQueue(request, options) {
     examined += Number(request.search ? required(page.searched).count : 0);
     unparsed.count += Number(page.searched?.unparsed?.count ?? 0);
     unparsed.reason ||= page.searched?.unparsed?.reason ?? '';
+    for (const [path, isFound] of Object.entries(page.searched?.unparsed?.pathsFound ?? {})) unparsed.pathsFound[path] ||= isFound;
     [partition, fromOffset] = [page.nextPartition, page.nextOffset];
   } while (fromOffset !== undefined && found.length < request.limit && performance.now() < deadline);
   return {

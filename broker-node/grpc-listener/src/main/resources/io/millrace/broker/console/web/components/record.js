@@ -27,7 +27,8 @@ function colored(tokens) {
 }
 
 /** @param {Api.DecodedData} decoded */
-const schemaLink = ({ schemaId }) => link(['schema'], `schema ${schemaId}`, { id: schemaId });
+const schemaLink = ({ schemaId, typeName }) =>
+  html`${link(['schema'], `schema ${schemaId}`, { id: schemaId })}${typeName ? `, type ${typeName}` : ''}`;
 
 /** @type {(record: StoredRecord, wanted: string) => Content} */
 function payload({ value = '', valueBytes, decodedValue }, wanted) {

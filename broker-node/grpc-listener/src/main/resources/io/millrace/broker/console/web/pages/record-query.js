@@ -91,11 +91,15 @@ export const conditionFlags = ({ key, format, text, header, field }) => ({
 export const keyFormatHint = ({ key = '', format }) =>
   !format && /^(-?\d+$|0x)/i.test(key) ? ' The key was compared as text. For a binary key, select its format.' : '';
 
-/** @type {(unparsed: {count: string | number, reason: string} | undefined, noun: string) => Content} */
-export const unparsedNotice = (unparsed, noun) =>
+/** @type {(unparsed: {count: string | number, reason: string, pathsFound?: Record<string, boolean>} | undefined, noun: string) => Content} */
+export const unparsedNotice = (unparsed, noun) => [
   when(Number(unparsed?.count), (amount) =>
     notice(`${plural(amount, noun)} could not be parsed or decoded, so the search may have missed a match. ${unparsed?.reason}`, 'warn'),
-  );
+  ),
+  ...Object.entries(unparsed?.pathsFound ?? {})
+    .filter(([, isFound]) => !isFound)
+    .map(([path]) => notice(`None of the compared ${noun}s has the field ${path}. Check its path.`)),
+];
 
 /** @type {(topic: string, values: Values) => Api.Request<'Fetch.Search'>} */
 export const filterRequest = (topic, values) => ({
