@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.millrace.client.ClusterDescription;
+import io.millrace.client.Millrace;
+import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
 import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Workload;
@@ -81,6 +85,28 @@ class SlowDiskIT {
                 assertThat(leaders(cluster)).doesNotContain(hung);
                 load.finish();
                 assertThat(HistoryChecker.violations(load.history())).isEmpty();
+            }
+        }
+    }
+
+    /** Each vote then takes longer than the election timeout. */
+    @Test
+    void slowDisksElectALeader(@TempDir Path directory) throws Exception {
+        try (ForkedCluster cluster =
+                ForkedCluster.in(directory).onLoopback().onFaultyMachines().start()) {
+            cluster.awaitLeadersInPlace();
+            cluster.createTopic(NewTopic.of("t", 1).replicatedBy(3));
+            int crashed = cluster.awaitLeader("t", 0);
+
+            cluster.ids().forEach(broker -> cluster.machine(broker).delayFsyncs(Duration.ofSeconds(2)));
+            cluster.kill(crashed);
+
+            long start = System.nanoTime();
+            eventually().until(() -> leaders(cluster).stream().allMatch(leader -> leader > 0 && leader != crashed));
+            System.out.println("The elections took " + Duration.ofNanos(System.nanoTime() - start));
+            try (MillraceClient client = Millrace.connect(cluster.bootstrap());
+                    Producer producer = client.newProducer()) {
+                assertThat(producer.send(ProducerRecord.of("t", new byte[1]))).succeedsWithin(RECOVERY);
             }
         }
     }

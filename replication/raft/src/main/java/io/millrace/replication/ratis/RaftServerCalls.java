@@ -4,10 +4,12 @@ import io.millrace.replication.RaftVoter;
 import io.millrace.replication.call.CallTransport;
 import io.millrace.replication.ratis.transport.RaftCall;
 import io.millrace.replication.ratis.transport.RaftPort;
+import io.millrace.replication.ratis.transport.SlowVotes;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -33,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftServerCalls implements RaftServerRpc {
     /** Maximum wait for an answer. Ratis uses shorter timeouts where it matters. */
-    private static final long ANSWER_SECONDS = 3;
+    private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(3);
 
     private final RpcType type;
     private final RatisConfig config;
@@ -104,12 +106,17 @@ final class RaftServerCalls implements RaftServerRpc {
 
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-        return await(call(
+        SlowVotes votes = port.slowVotes();
+        return await(votes.request(request, this::vote), votes.timeout(request, ANSWER_TIMEOUT));
+    }
+
+    private CompletableFuture<RequestVoteReplyProto> vote(RequestVoteRequestProto request, boolean connects) {
+        return call(
                 RaftCall.VOTE,
                 request.getServerRequest(),
                 request.toByteArray(),
                 RequestVoteReplyProto::parseFrom,
-                true));
+                connects);
     }
 
     @Override
@@ -157,8 +164,12 @@ final class RaftServerCalls implements RaftServerRpc {
     }
 
     private static <A> A await(CompletableFuture<A> answer) throws IOException {
+        return await(answer, ANSWER_TIMEOUT);
+    }
+
+    private static <A> A await(CompletableFuture<A> answer, Duration timeout) throws IOException {
         try {
-            return answer.get(ANSWER_SECONDS, TimeUnit.SECONDS);
+            return answer.get(timeout.toNanos(), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted while waiting for a response from another broker");

@@ -94,11 +94,13 @@ public final class RatisHost implements AutoCloseable {
     private RatisHost(RatisConfig config, @Nullable PayloadExchange exchange, RatisEvents events, FailStop failStop) {
         this.config = config;
         this.threads = new StoppingThreadGroup(failStop);
-        this.port = new RaftPort(task -> {
-            Thread thread = new Thread(threads, task, "raft-calls");
-            thread.setDaemon(true);
-            return thread;
-        });
+        this.port = new RaftPort(
+                task -> {
+                    Thread thread = new Thread(threads, task, "raft-calls");
+                    thread.setDaemon(true);
+                    return thread;
+                },
+                config.nanos());
         this.exchange = exchange;
         this.events = events;
         this.failStop = failStop;

@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -48,12 +49,19 @@ public final class RaftPort implements CallHandler {
             ByteString peer, UnaryOperator<AppendEntriesRequestProto> detach, GroupLane lane, AppendQueue appends) {}
 
     private final ThreadFactory threads;
+    private final SlowVotes slowVotes;
     private final Map<ByteString, Replica> replicas = new ConcurrentHashMap<>();
     private final Map<ByteString, RaftServer> servers = new ConcurrentHashMap<>();
 
     /** @param threads creates threads whose uncaught errors stop the node */
-    public RaftPort(ThreadFactory threads) {
+    public RaftPort(ThreadFactory threads, LongSupplier nanos) {
         this.threads = threads;
+        this.slowVotes = new SlowVotes(nanos);
+    }
+
+    /** Returns the record of late votes, which the candidates on this broker share with the voters. */
+    public SlowVotes slowVotes() {
+        return slowVotes;
     }
 
     /** Registers the server that receives the calls to this peer. */
@@ -121,7 +129,7 @@ public final class RaftPort implements CallHandler {
                 RaftServer taking = server(vote.getServerRequest());
                 return replica(isFrom, vote.getServerRequest(), false)
                         .lane()
-                        .aside(() -> done(vote(taking, vote).toByteArray()));
+                        .aside(() -> done(timedVote(taking, vote).toByteArray()));
             } else if (kind == RaftCall.STAND.number) {
                 var stand = StartLeaderElectionRequestProto.parseFrom(request);
                 RaftServer taking = server(stand.getServerRequest());
@@ -161,6 +169,13 @@ public final class RaftPort implements CallHandler {
                         reply.getResult() == AppendResult.SUCCESS && info.getCurrentTerm() > request.getLeaderTerm()
                                 ? refused("the leader's term has ended")
                                 : done(reply.toByteArray()));
+    }
+
+    private RequestVoteReplyProto timedVote(RaftServer server, RequestVoteRequestProto request) throws IOException {
+        long receivedNanos = slowVotes.nanos();
+        RequestVoteReplyProto reply = vote(server, request);
+        slowVotes.answered(request, reply, receivedNanos);
+        return reply;
     }
 
     /**

@@ -76,7 +76,7 @@ class RaftPortTest {
         RaftServer.Division division = answering(RaftServer.Division.class, "getInfo", info);
         RaftPeerId peer = RaftPeerId.valueOf(RaftVoter.peerId(1, 1));
         RaftGroupId group = RaftDirectory.groupId(TestShard.CLUSTER, 0);
-        RaftPort port = new RaftPort(Thread::new);
+        RaftPort port = new RaftPort(Thread::new, System::nanoTime);
         port.serve(peer, answering(RaftServer.class, "getDivision", division));
         port.starting(group, peer, request -> request, failure -> {});
         port.started(group);
