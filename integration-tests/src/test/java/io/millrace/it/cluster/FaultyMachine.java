@@ -1,20 +1,15 @@
 package io.millrace.it.cluster;
 
-import io.millrace.testing.Checkout;
-import io.millrace.testing.Prerequisites;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * The machine beneath one broker, whose disk and wall clock fail on command while the broker runs. A small C library ({@code faults.c}) does it, which is loaded into the process before all others and reads
@@ -62,29 +57,7 @@ public final class FaultyMachine {
 
     /** Returns the library, and compiles it on first use. */
     static Path library() {
-        try (InputStream resource = Objects.requireNonNull(FaultyMachine.class.getResourceAsStream("faults.c"))) {
-            String source = new String(resource.readAllBytes(), StandardCharsets.UTF_8);
-            return Checkout.cached("faults", source, directory -> compile(source, directory))
-                    .resolve("faults.so");
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    private static void compile(String source, Path directory) throws IOException {
-        Path file = Files.writeString(directory.resolve("faults.c"), source);
-        Commands.Result built = Commands.attempt(
-                "cc",
-                "-shared",
-                "-fPIC",
-                "-O2",
-                "-o",
-                directory.resolve("faults.so").toString(),
-                file.toString(),
-                "-ldl");
-        if (built.code() != 0) {
-            throw Prerequisites.missing("Disk and clock faults need a C compiler: " + built.output());
-        }
+        return CPrograms.compiled("faults", "faults.so", "-shared", "-fPIC", "-ldl");
     }
 
     /** What the process of the broker is to find in its environment. */

@@ -357,13 +357,18 @@ public final class ForkedCluster implements AutoCloseable {
         return credentials == null ? MetricsPage.of(host(id), port) : MetricsPage.of(host(id), port, credentials);
     }
 
+    /** Queries a broker's HTTP port without a login. Any thread may call it. */
+    public HttpResponse<String> get(int id, String path) {
+        return MetricsPage.get(host(id), ports.get(id - 1)[1], path);
+    }
+
     /** Waits until a broker's {@code /readyz} returns 200. */
     public void awaitReady(int id) {
         Awaitility.await()
                 .atMost(HEALTHY_DEADLINE)
                 .ignoreExceptionsInstanceOf(UncheckedIOException.class)
                 .untilAsserted(() -> {
-                    HttpResponse<String> response = MetricsPage.get(host(id), ports.get(id - 1)[1], "/readyz");
+                    HttpResponse<String> response = get(id, "/readyz");
                     assertThat(response.statusCode())
                             .as("broker %d: %s", id, response.body())
                             .isEqualTo(200);

@@ -1,5 +1,6 @@
 package io.millrace.it.cluster;
 
+import java.time.Duration;
 import java.util.List;
 
 /** The loopback interface of this machine: nothing ever goes wrong on it. */
@@ -47,6 +48,11 @@ final class LoopbackNetwork implements Network {
 
     @Override
     public void speed(int id) {}
+
+    @Override
+    public Runnable delay(int from, List<Integer> to, Duration delay) {
+        throw new UnsupportedOperationException("the loopback interface cannot be delayed");
+    }
 
     @Override
     public void close() {}

@@ -1,7 +1,13 @@
 package io.millrace.it.cluster;
 
 import io.millrace.testing.Prerequisites;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Pattern;
 
@@ -19,11 +25,13 @@ final class NamespaceNetwork implements Network {
     private static final AtomicInteger COUNT = new AtomicInteger();
     private static final int SUBNETS = 250;
     private static final int SPARE_OFFSET = 100;
+    private static final String DELAY_DEVICE = "delay0";
 
     private final String name;
     private final int subnet;
     private final int brokers;
     private final Thread cleaner = new Thread(this::remove, "network-cleaner");
+    private final Map<Integer, Process> relays = new ConcurrentHashMap<>();
     private boolean removed;
 
     NamespaceNetwork(int brokers) {
@@ -197,6 +205,39 @@ final class NamespaceNetwork implements Network {
         Commands.attempt("ip", "netns", "exec", namespace(id), "tc", "qdisc", "del", "dev", "eth0", "root");
     }
 
+    /** Routes the packets through a relay, because not every kernel has netem. */
+    @Override
+    public Runnable delay(int from, List<Integer> to, Duration delay) {
+        endDelay(from);
+        List<String> command = new ArrayList<>(wrapper(from));
+        command.addAll(List.of(CPrograms.compiled("delay", "delay").toString(), DELAY_DEVICE, "" + delay.toMillis()));
+        try {
+            Process relay =
+                    new ProcessBuilder(command).redirectErrorStream(true).start();
+            relays.put(from, relay);
+            String greeting = relay.inputReader().readLine();
+            if (!"ready".equals(greeting)) {
+                throw new IllegalStateException(command + " failed: " + greeting);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        in(from, "ip", "link", "set", DELAY_DEVICE, "txqueuelen", "10000", "up");
+        for (int peer : to) {
+            for (String host : List.of(spareHost(peer), host(peer))) {
+                in(from, "ip", "route", "add", host, "dev", DELAY_DEVICE, "src", host(from));
+            }
+        }
+        return () -> endDelay(from);
+    }
+
+    private void endDelay(int id) {
+        Process relay = relays.remove(id);
+        if (relay != null) {
+            var unused = relay.destroyForcibly().onExit().join();
+        }
+    }
+
     @Override
     public void close() {
         remove();
@@ -212,6 +253,7 @@ final class NamespaceNetwork implements Network {
         if (!removed) {
             removed = true;
             for (int id = 1; id <= brokers; id++) {
+                endDelay(id);
                 Commands.attempt("ip", "netns", "del", namespace(id));
             }
             Commands.attempt("ip", "link", "del", name);

@@ -1,5 +1,6 @@
 package io.millrace.it.cluster;
 
+import java.time.Duration;
 import java.util.List;
 
 /** The network that the brokers of a {@link ForkedCluster} stand in, counted from 1; and its faults, where it can have some. Used by one thread at a time. */
@@ -37,6 +38,9 @@ public interface Network extends AutoCloseable {
 
     /** Ends {@link #slow}. */
     void speed(int id);
+
+    /** Delays the packets from a broker to some others, until the returned action runs. It replaces that broker's earlier delay. */
+    Runnable delay(int from, List<Integer> to, Duration delay);
 
     @Override
     void close();

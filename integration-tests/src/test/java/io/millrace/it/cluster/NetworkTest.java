@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Prerequisites;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -42,6 +43,24 @@ class NetworkTest {
             network.speed(1);
             assertThat(at(network, 1, "tc", "qdisc", "show", "dev", "eth0").output())
                     .doesNotContain("tbf");
+        }
+    }
+
+    @Test
+    void delaysThePacketsToSomeBrokers() {
+        Prerequisites.require(NamespaceNetwork.isPossible(), "Network namespaces need root and the ip command");
+        try (Network network = Network.of(3)) {
+            Duration delay = Duration.ofMillis(400);
+            Runnable repair = network.delay(1, List.of(2), delay);
+            long start = System.nanoTime();
+            assertThat(isHeard(network, 2, 1)).isTrue();
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(delay);
+            repair.run();
+
+            repair = network.delay(1, List.of(2), Duration.ofMinutes(1));
+            assertThat(isHeard(network, 1, 3)).isTrue();
+            repair.run();
+            assertThat(isHeard(network, 1, 2)).isTrue();
         }
     }
 
