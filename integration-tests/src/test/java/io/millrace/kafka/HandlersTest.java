@@ -182,6 +182,15 @@ class HandlersTest {
     }
 
     @Test
+    void aBrokerWithoutCurrentMetadataListsAllBrokers() throws Exception {
+        view.reachable = Set.of();
+        view.nextLeaders.put(ShardEntry.METADATA_SHARD, Routes.NO_LEADER);
+        view.outdated = core.partitions().image();
+
+        assertThat(metadata("[]").brokers()).hasSize(1);
+    }
+
+    @Test
     void theClusterHasUnreachableBrokersAsFencedOnes() throws Exception {
         view.reachable = Set.of();
         DescribeClusterRequestData request = new DescribeClusterRequestData();

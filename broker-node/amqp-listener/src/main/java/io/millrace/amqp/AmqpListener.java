@@ -21,6 +21,7 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToIntFunction;
 
@@ -31,6 +32,7 @@ import java.util.function.ToIntFunction;
 public final class AmqpListener implements AutoCloseable {
 
     private static final Duration TIDY_PAUSE = Duration.ofMinutes(10);
+    private static final Duration REACH_INTERVAL = Duration.ofSeconds(1);
     private static final Duration LOOK_PAUSE = Duration.ofMillis(500);
 
     private final FrontEndContext context;
@@ -72,7 +74,13 @@ public final class AmqpListener implements AutoCloseable {
                 config.amqp().heartbeat(),
                 config.amqp().consumerTimeout(),
                 limits.maxAmqpBodyBytes());
-        server = new AmqpServer(loops, services, context.connectionLimits().apply("AMQP"), context.sockets());
+        server = new AmqpServer(
+                loops,
+                services,
+                context.connectionLimits()
+                        .apply("AMQP")
+                        .acceptingWhile(() -> !context.reach().get().isCutOff()),
+                context.sockets());
         meter = new QueueMeter(
                 core.partitions(), core.queues().dispatch(), core.management().survey());
         messaging = new AmqpMessaging(services, core.partitions(), meter, loops);
@@ -94,6 +102,7 @@ public final class AmqpListener implements AutoCloseable {
         ports.open(server, groupCount);
         PeriodicTasks tasks = context.tasks();
         tasks.every("amqp-queue-rates", QueueMeter.INTERVAL, meter::sample);
+        tasks.every("amqp-reach", REACH_INTERVAL, this::releaseClients);
         tasks.every("amqp-senders", TIDY_PAUSE, publisher::tidy);
         tasks.every("amqp-exchanges", TIDY_PAUSE, exchanges::tidy);
         tasks.every("amqp-unroutable", LOOK_PAUSE, unroutable::forgetDeleted);
@@ -115,6 +124,13 @@ public final class AmqpListener implements AutoCloseable {
                 .counter(
                         "millrace.amqp.unroutable", "Published AMQP messages that reached no queue", unroutable::total);
         return ports.all();
+    }
+
+    private void releaseClients() {
+        Set<Integer> unreachable = context.reach().get().unreachableShards();
+        if (!unreachable.isEmpty()) {
+            server.releaseWaiting(queue -> operations.isInAny(queue, unreachable));
+        }
     }
 
     /** Closes the ports, the connections and the listener. Requests in progress have {@code grace} to finish. */

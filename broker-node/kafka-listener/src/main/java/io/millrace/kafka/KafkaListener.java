@@ -26,6 +26,7 @@ import io.millrace.kafka.wire.WarmUp;
 import io.millrace.management.ClientConnection;
 import io.millrace.time.Time;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -53,6 +54,8 @@ public final class KafkaListener implements AutoCloseable {
 
     /** The minimum of the frame limit: a group's assignment may have 8 MiB. */
     private static final int MIN_FRAME_BYTES = 9 << 20;
+
+    private static final Duration REACH_INTERVAL = Duration.ofMillis(500);
 
     private static final int BULK_CALLS = 2;
     private static final int GROUP_CALLS = 32;
@@ -156,6 +159,11 @@ public final class KafkaListener implements AutoCloseable {
                         .start();
             }
         }
+        context.tasks().every("kafka-reach", REACH_INTERVAL, () -> {
+            if (context.reach().get().isStranded()) {
+                servers.forEach(KafkaServer::releaseClients);
+            }
+        });
         context.metrics()
                 .gauge(
                         "millrace.kafka.connections",
@@ -221,7 +229,9 @@ public final class KafkaListener implements AutoCloseable {
                         context.tls(),
                         core.clientLogins(),
                         config.kafka().threads(),
-                        context.connectionLimits().apply(ClientConnection.KAFKA),
+                        context.connectionLimits()
+                                .apply(ClientConnection.KAFKA)
+                                .acceptingWhile(() -> !context.reach().get().isStranded()),
                         context.sockets(),
                         Math.max(frameBytes, config.kafka().maxRequestBytes()),
                         frameBytes,

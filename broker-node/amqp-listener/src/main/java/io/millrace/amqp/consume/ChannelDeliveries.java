@@ -94,6 +94,11 @@ public final class ChannelDeliveries {
         }
     }
 
+    /** Whether the channel has a consumer of one of these queues, or has fetched from one lately. */
+    public boolean consumes(Predicate<AmqpQueue> queues) {
+        return messages.workers().stream().map(QueueWorker::queue).anyMatch(queues);
+    }
+
     public ChannelStatus status() {
         return subscriptions.status();
     }

@@ -21,6 +21,7 @@ import io.millrace.replication.state.PartitionId;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -60,6 +61,11 @@ public final class QueueOperations {
     /** Whether this broker leads a queue, or no leader is known. */
     public boolean isLedHere(AmqpQueue queue) {
         return routes.leader(queue.topic(), 0) == Forwarding.HERE;
+    }
+
+    /** Whether one of these shards stores a queue. */
+    public boolean isInAny(AmqpQueue queue, Set<Integer> shards) {
+        return shards.contains(routes.shard(queue.topic(), 0));
     }
 
     /** Whether this broker leads a queue and knows that. */

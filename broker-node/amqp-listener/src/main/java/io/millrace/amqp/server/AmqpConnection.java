@@ -1,5 +1,6 @@
 package io.millrace.amqp.server;
 
+import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.Replies;
 import io.millrace.amqp.state.Handshake;
 import io.millrace.amqp.state.TimeSlice;
@@ -35,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +68,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     private final StateLimits.Shares stateLimits;
     private final Turns turns;
     private final TimeSlice slice = new TimeSlice();
+    private final PendingWork pending = new PendingWork();
     private final Inbox inbox;
     private final Outbox outbox;
     private final ConnectedClient client;
@@ -150,6 +153,10 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
     StateLimits.Shares stateLimits() {
         return stateLimits;
+    }
+
+    PendingWork pending() {
+        return pending;
     }
 
     Inbox inbox() {
@@ -306,7 +313,9 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     /** Runs {@code then} with the result of a call, and receives nothing until then. */
     <T> void await(int channel, int method, String queue, CompletableFuture<T> call, Consumer<T> then) {
         hold();
+        int begun = pending.begin();
         var unused = call.whenComplete((result, failure) -> loop().execute(() -> {
+            pending.end(begun);
             attempt(channel, method, () -> {
                 if (failure != null) {
                     throw Replies.of(failure, caller.qualify(queue));
@@ -549,6 +558,22 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
             fail(new AmqpException(ReplyCode.CONNECTION_FORCED, SHUTDOWN), 0);
         } else {
             disconnect();
+        }
+    }
+
+    /**
+     * Closes the connection if it consumes from an unreachable queue, or if a method or a message has waited since the
+     * previous call. Other connections stay open, and keep their exclusive queues.
+     */
+    void closeIfWaiting(Predicate<AmqpQueue> isUnreachable) {
+        boolean isWaiting =
+                pending.isStuck() || channels.values().stream().anyMatch(channel -> channel.consumes(isUnreachable));
+        if (isWaiting && isOpen()) {
+            fail(
+                    new AmqpException(
+                            ReplyCode.CONNECTION_FORCED,
+                            "this broker cannot reach the other brokers that it needs; connect to another broker"),
+                    0);
         }
     }
 

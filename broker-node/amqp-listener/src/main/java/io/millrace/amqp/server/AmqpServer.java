@@ -1,5 +1,6 @@
 package io.millrace.amqp.server;
 
+import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.net.ClientPort;
 import io.millrace.broker.net.ClientSocket;
@@ -26,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /** The server for AMQP clients. A fixed number of threads serves all connections. */
 public final class AmqpServer {
@@ -116,6 +118,11 @@ public final class AmqpServer {
         CompletableFuture.allOf(unfinished.stream().map(AmqpConnection::ended).toArray(CompletableFuture[]::new))
                 .completeOnTimeout(null, Math.min(grace.toMillis(), REQUEUE_TIMEOUT.toMillis()), TimeUnit.MILLISECONDS)
                 .join();
+    }
+
+    /** Closes the connections that wait for leaders which this broker cannot reach. Call it periodically while it cannot. */
+    public void releaseWaiting(Predicate<AmqpQueue> isUnreachable) {
+        each(connection -> connection.closeIfWaiting(isUnreachable));
     }
 
     /** Runs a task for each connection, on its event loop. */

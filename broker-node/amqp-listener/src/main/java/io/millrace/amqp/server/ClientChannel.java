@@ -3,6 +3,7 @@ package io.millrace.amqp.server;
 import io.millrace.amqp.consume.ChannelDeliveries;
 import io.millrace.amqp.consume.ChannelStatus;
 import io.millrace.amqp.consume.HeldMessages;
+import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.state.Outstanding;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.AmqpFrame;
@@ -14,6 +15,7 @@ import io.millrace.broker.access.Resource;
 import io.millrace.management.ClientConnection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** One channel of a connection. It passes each method to the part that serves it. Used on the event loop. */
@@ -162,6 +164,10 @@ final class ClientChannel {
     /** Cancels the consumers of queues that the client may not read any more. Others get their messages. */
     void checkRights() {
         deliveries.revoke(queue -> !connection.caller().mayOrReport(Operation.READ, Resource.queue(queue.name())));
+    }
+
+    boolean consumes(Predicate<AmqpQueue> queues) {
+        return deliveries.consumes(queues);
     }
 
     /** Closes the channel with a reply. */

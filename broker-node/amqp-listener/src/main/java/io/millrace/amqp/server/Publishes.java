@@ -296,6 +296,7 @@ final class Publishes {
         }
         outstanding.add(1);
         inFlight++;
+        int begun = connection.pending().begin();
         connection.publishGate().notifyIfBlocked();
         Grant grant = message.grant(); // the callback must not retain the body
         services.publisher()
@@ -304,6 +305,7 @@ final class Publishes {
                         message.body(),
                         fault -> connection.loop().execute(() -> {
                             inFlight--;
+                            connection.pending().end(begun);
                             if (grant != null) {
                                 grant.close();
                             }

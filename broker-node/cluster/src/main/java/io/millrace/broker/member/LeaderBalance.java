@@ -18,7 +18,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -26,8 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Transfers leadership from this broker to its {@link Successors}. While the cluster is quiet, it transfers one shard at
- * a time to the shard's preferred leader. Before this broker stops, while its disk is slow, or while its metadata is
- * outdated, it transfers all shards. Each leader does so for itself. Each method is run by one thread.
+ * a time to the shard's preferred leader. Before this broker stops, while its disk is slow, or while it is cut off from
+ * other leaders, it transfers all shards. Each leader does so for itself. Each method is run by one thread.
  */
 final class LeaderBalance {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderBalance.class);
@@ -117,16 +119,10 @@ final class LeaderBalance {
      */
     void leaveSlowDisk() {
         long stallMillis = own.disk().stallMillis();
-        IntFunction<Optional<BrokerStatus>> others = askedOnce();
-        SortedMap<Integer, List<RaftVoter>> targets = new TreeMap<>();
-        for (int shard : shards.ids()) {
-            if (stallMillis >= DiskStalls.SLOW_MILLIS && isElected(shard)) {
-                successors(shard, others)
-                        .map(all -> all.faster(stallMillis))
-                        .filter(faster -> !faster.isEmpty())
-                        .ifPresent(faster -> targets.put(shard, faster));
-            }
-        }
+        SortedMap<Integer, List<RaftVoter>> targets = targets(
+                shard -> stallMillis >= DiskStalls.SLOW_MILLIS && isElected(shard),
+                askedOnce(),
+                all -> all.faster(stallMillis));
         if (targets.isEmpty()) {
             return;
         }
@@ -146,15 +142,10 @@ final class LeaderBalance {
      */
     boolean leaveOutdatedMetadata() {
         IntFunction<Optional<BrokerStatus>> others = askedOnce();
-        SortedMap<Integer, List<RaftVoter>> targets = new TreeMap<>();
-        for (int shard : shards.ids()) {
-            if (shard != ShardEntry.METADATA_SHARD && own.leads(shard)) {
-                successors(shard, others)
-                        .map(Successors::withCurrentMetadata)
-                        .filter(current -> !current.isEmpty())
-                        .ifPresent(current -> targets.put(shard, current));
-            }
-        }
+        SortedMap<Integer, List<RaftVoter>> targets = targets(
+                shard -> shard != ShardEntry.METADATA_SHARD && own.leads(shard),
+                others,
+                Successors::withCurrentMetadata);
         if (!targets.isEmpty()) {
             LOG.warn(
                     "This broker has no connection to the leader of the metadata; transferring leadership of shards {} to brokers that have one",
@@ -167,6 +158,38 @@ final class LeaderBalance {
                         .anyMatch(broker -> others.apply(broker)
                                 .filter(MetadataOutage::follows)
                                 .isPresent());
+    }
+
+    /** Transfers every shard if this broker cannot reach the leaders of all shards, which its coordinators need. */
+    void leaveIsolated(Isolation isolation) {
+        boolean isFirst = !isolation.hasLeft();
+        SortedMap<Integer, List<RaftVoter>> targets = targets(
+                shard -> own.leads(shard) && isolation.shouldLeave(), askedOnce(), all -> all.afterIsolation(isFirst));
+        if (!targets.isEmpty() && isolation.shouldLeave()) {
+            isolation.leadershipLeft();
+            LOG.warn(
+                    "This broker cannot reach the leaders of all shards; transferring leadership of shards {} to other"
+                            + " brokers. Check the network between the brokers.",
+                    targets.keySet());
+            handOverAll(targets).join();
+        }
+    }
+
+    /** Returns the chosen successors of each of the leaving shards that has any. */
+    private SortedMap<Integer, List<RaftVoter>> targets(
+            IntPredicate isLeaving,
+            IntFunction<Optional<BrokerStatus>> others,
+            Function<Successors, List<RaftVoter>> choice) {
+        SortedMap<Integer, List<RaftVoter>> targets = new TreeMap<>();
+        for (int shard : shards.ids()) {
+            if (isLeaving.test(shard)) {
+                successors(shard, others)
+                        .map(choice)
+                        .filter(chosen -> !chosen.isEmpty())
+                        .ifPresent(chosen -> targets.put(shard, chosen));
+            }
+        }
+        return targets;
     }
 
     private CompletableFuture<Void> handOverAll(Map<Integer, List<RaftVoter>> targets) {

@@ -89,12 +89,14 @@ record LeaderSearch(
         return ItemResult.succeeded(results);
     }
 
-    /** Records the shards that a broker leads and the addresses that it uses, and returns those addresses. */
+    /** Records the leaders that a broker knows and the addresses that it uses, and returns those addresses. */
     private BrokerAddresses learn(int broker, BrokerStatus status) {
         book.learn(status.whereabouts());
         for (ReplicaState state : status.replicas()) {
             if (state.leading()) {
                 leaders.announced(state.shard(), state.term(), broker);
+            } else if (state.leader() != self && state.leader() != broker) {
+                leaders.followed(state.shard(), state.term(), state.leader());
             }
         }
         return status.whereabouts();

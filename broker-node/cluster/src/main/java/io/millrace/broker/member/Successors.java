@@ -49,6 +49,20 @@ record Successors(
         return ranked(candidates());
     }
 
+    /**
+     * Returns the voters that can take over at once from a leader that cannot reach all other leaders, the most suitable
+     * first. A broker with the same problem declines leadership, but so does one whose disk was slow a while ago.
+     *
+     * @param mayDecline is true only once, so that two such brokers do not pass a shard back and forth
+     */
+    List<RaftVoter> afterIsolation(boolean mayDecline) {
+        return ranked(candidates()
+                .filter(other -> isClose(other.voter())
+                        && canVote(other.status())
+                        && !DiskStalls.isSlow(other.status())
+                        && (mayDecline || !other.status().declinesLeadership())));
+    }
+
     /** Returns the voters that follow the leader of the metadata, the most suitable first. */
     List<RaftVoter> withCurrentMetadata() {
         return ranked(candidates().filter(other -> canVote(other.status()) && MetadataOutage.follows(other.status())));

@@ -125,6 +125,14 @@ class SuccessorsTest {
     }
 
     @Test
+    void anIsolatedLeaderLeavesOnlyOnceToAVoterThatDeclines() {
+        assertThat(among(DECLINING, FAST).afterIsolation(true)).containsExactly(voter(3), voter(2));
+        assertThat(among(DECLINING, FAST).afterIsolation(false)).containsExactly(voter(3));
+        outOfSync.add(voter(3));
+        assertThat(among(stalled(3_000), FAST).afterIsolation(true)).isEmpty();
+    }
+
+    @Test
     void aVoterThatLagsComesLast() {
         indexes.put(voter(2).peerId(), COMMIT_INDEX - 100);
         assertThat(among(FAST, DECLINING).preferred(2)).isEmpty();

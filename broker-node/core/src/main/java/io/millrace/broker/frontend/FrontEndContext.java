@@ -7,6 +7,7 @@ import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.Metrics;
+import io.millrace.broker.ops.Reach;
 import io.millrace.broker.ops.Readiness;
 import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.tls.BrokerTls;
@@ -15,6 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record FrontEndContext(
         ClusterHealth health,
+        Supplier<Reach> reach,
         Router router,
         @Nullable Forwarding forwarding,
         Metrics metrics,

@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
  * @param whereabouts addresses of all brokers, as far as it knows them
  * @param build that it runs
  * @param certificateBeginMillis the time from which its certificate is valid; 0: it has none, or is too old to report it
- * @param declinesLeadership it should lead only if no other broker can, because it has just started or its disk was slow
+ * @param declinesLeadership it should lead only if no other broker can, because it has just started, its disk was slow,
+ *     or it cannot reach all leaders
  * @param diskStallMillis the longest time for which its disk has recently held up work, or empty if it is too old to report it
  */
 public record BrokerStatus(

@@ -15,7 +15,8 @@ public final class Readiness {
      * are open
      * @param bytesLeft to read before the next shard is open
      * @param reasons empty: ready
-     * @param isServing whether the broker is ready, apart from shards that have lost their leader on all brokers
+     * @param isServing whether the broker is ready, apart from moves and from shards that have lost their leader on all
+     *     brokers
      * @param neededBrokers the brokers that are not completely drained, or none if that is unknown
      */
     public record State(

@@ -77,9 +77,13 @@ public final class ConnectionLimit {
         }
     }
 
-    /** Closes new connections while a condition does not hold, so that their clients retry or use another broker. */
+    /**
+     * Closes new connections while this condition or an earlier one does not hold, so that their clients retry or use
+     * another broker. Call it before the port opens.
+     */
     public ConnectionLimit acceptingWhile(BooleanSupplier condition) {
-        isAccepting = condition;
+        BooleanSupplier earlier = isAccepting;
+        isAccepting = () -> earlier.getAsBoolean() && condition.getAsBoolean();
         return this;
     }
 

@@ -104,11 +104,15 @@ public record KafkaCore(
     }
 
     /**
-     * Returns the brokers that are up. Admin clients send some requests to each of them, and fail if one is down.
+     * Returns the brokers that are up. Admin clients send some requests to each of them, and fail if one is down. While
+     * the metadata is not current, this broker may be the one that is cut off, so clients keep the addresses of all.
      *
      * @param leaders the brokers that the response names as leaders; clients need their addresses in any case
      */
     List<BrokerEntry> liveBrokers(Set<Integer> leaders) {
+        if (!core.partitions().isCurrent()) {
+            return brokers();
+        }
         Set<Integer> reachable = health.glance().reachable();
         return brokers().stream()
                 .filter(broker -> reachable.contains(broker.id()) || leaders.contains(broker.id()))

@@ -28,9 +28,12 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The server for Kafka clients. A fixed number of threads serves all connections. */
 public final class KafkaServer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaServer.class);
     private static final Duration FRAME_TIME = Duration.ofSeconds(30);
 
     private final EventLoopGroup loops;
@@ -110,6 +113,17 @@ public final class KafkaServer implements AutoCloseable {
 
     public int connections() {
         return port.connections().size();
+    }
+
+    /** Closes all connections. Kafka's clients request metadata from another broker only when they lose this one. */
+    public void releaseClients() {
+        if (connections() > 0) {
+            LOG.warn(
+                    "Closing {} Kafka connections, and refusing new ones: this broker leads no shard, and cannot reach"
+                            + " the leader of the metadata. Check the other brokers, and the network between them.",
+                    connections());
+            var unused = port.connections().close();
+        }
     }
 
     @Override

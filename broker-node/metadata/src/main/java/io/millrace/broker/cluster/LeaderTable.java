@@ -83,6 +83,22 @@ public final class LeaderTable {
         }
     }
 
+    /**
+     * Records the leader that a replica on another broker follows. Clients may reach a leader that this broker does not.
+     * Only a newer term counts, because that replica may not know yet that its leader is gone.
+     */
+    public void followed(int shard, long term, int broker) {
+        lock.lock();
+        try {
+            Leader known = leaders.get(shard);
+            if (broker != UNKNOWN && known != null && term > known.term()) {
+                put(shard, new Leader(term, broker));
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Records that the process of a broker has ended, so that it leads no shard. */
     public void gone(int broker) {
         lock.lock();

@@ -87,4 +87,17 @@ final class LeaderTableTest {
         waiting.get(10, TimeUnit.SECONDS);
         assertThat(leaders.version()).isGreaterThan(version);
     }
+
+    @Test
+    void theLeaderThatAnotherReplicaFollowsCountsOnlyInANewerTerm() {
+        leaders.announced(1, 4, 2);
+        leaders.gone(2);
+
+        leaders.followed(1, 4, 2);
+        assertThat(leaders.broker(1)).isEqualTo(LeaderTable.UNKNOWN);
+
+        leaders.followed(1, 5, 3);
+        leaders.followed(1, 6, Leadership.NO_LEADER);
+        assertThat(leaders.leader(1)).isEqualTo(new LeaderTable.Leader(5, 3));
+    }
 }

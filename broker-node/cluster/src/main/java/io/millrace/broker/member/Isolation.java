@@ -1,0 +1,122 @@
+package io.millrace.broker.member;
+
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.ops.Reach;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides from periodic samples whether a network failure separates this broker from leaders. A shard is
+ * <em>unreachable</em> if no leader of it responds while one of its replicas is silent. A shard that has lost its
+ * majority is not, as long as this broker reaches another one: no other broker would serve it either. Thread safe, and
+ * without a clock or I/O of its own.
+ */
+final class Isolation {
+    /** After this time the broker transfers its shards, and releases its Kafka clients if it leads none. */
+    static final Duration PATIENCE = Duration.ofSeconds(3);
+
+    /** A closed connection costs an AMQP client more, so an election or a transfer has time to end first. */
+    static final Duration CLIENT_PATIENCE = Duration.ofSeconds(6);
+
+    /** The silent broker may be lost for good, which must not disturb the balance of leaders forever. */
+    static final Duration MAX_DECLINE = Duration.ofMinutes(10);
+
+    /**
+     * What this broker sees at one moment.
+     *
+     * @param isCurrent whether it follows the metadata
+     * @param isLed whether a leader of a shard responds
+     * @param isConnected whether a broker is this one, or has a stream to it
+     * @param isSilent whether a broker has stopped responding without closing its connections
+     */
+    record Sample(
+            Collection<ShardEntry> shards,
+            boolean isCurrent,
+            boolean leadsAny,
+            IntPredicate isLed,
+            IntPredicate isConnected,
+            IntPredicate isSilent) {
+        private boolean hasSilentReplica(ShardEntry shard) {
+            return shard.replicas().stream().anyMatch(isSilent::test);
+        }
+
+        private boolean reachesMajority(ShardEntry shard) {
+            return 2 * shard.replicas().stream().filter(isConnected::test).count()
+                    > shard.replicas().size();
+        }
+    }
+
+    private final Map<Integer, Long> unreachableSince = new HashMap<>();
+    private @Nullable Long strandedSince;
+    private @Nullable Long leftNanos;
+    private long sampledNanos;
+    private volatile Reach reach = Reach.FULL;
+
+    synchronized void observe(long nowNanos, Sample sample) {
+        sampledNanos = nowNanos;
+        boolean reachesNoLeader = sample.shards().stream().map(ShardEntry::id).noneMatch(sample.isLed()::test);
+        Set<Integer> unreachable = sample.shards().stream()
+                .filter(shard -> shard.state() != ShardEntry.State.CREATING
+                        && !sample.isLed().test(shard.id())
+                        && sample.hasSilentReplica(shard)
+                        && (reachesNoLeader || sample.reachesMajority(shard)))
+                .map(ShardEntry::id)
+                .collect(Collectors.toSet());
+        unreachableSince.keySet().retainAll(unreachable);
+        unreachable.forEach(shard -> unreachableSince.putIfAbsent(shard, nowNanos));
+
+        boolean isStranded = !sample.isCurrent()
+                && !sample.leadsAny()
+                && (reachesNoLeader || unreachable.contains(ShardEntry.METADATA_SHARD));
+        if (!isStranded) {
+            strandedSince = null;
+        } else if (strandedSince == null) {
+            strandedSince = nowNanos;
+        }
+        if (hasLasted(leftNanos, MAX_DECLINE) || sample.shards().stream().noneMatch(sample::hasSilentReplica)) {
+            leftNanos = null;
+        }
+        Set<Integer> lasting = unreachableFor(CLIENT_PATIENCE);
+        reach = new Reach(hasLasted(strandedSince, PATIENCE), lasting, reachesNoLeader && !lasting.isEmpty());
+    }
+
+    private boolean hasLasted(@Nullable Long sinceNanos, Duration time) {
+        return sinceNanos != null && sampledNanos - sinceNanos >= time.toNanos();
+    }
+
+    private Set<Integer> unreachableFor(Duration time) {
+        return unreachableSince.keySet().stream()
+                .filter(shard -> hasLasted(unreachableSince.get(shard), time))
+                .collect(Collectors.toSet());
+    }
+
+    Reach reach() {
+        return reach;
+    }
+
+    /** Returns whether another broker should lead, because coordinators need the leaders of all shards. */
+    synchronized boolean shouldLeave() {
+        return !unreachableFor(PATIENCE).isEmpty();
+    }
+
+    /** Records that this broker transfers leadership because of the network. */
+    synchronized void leadershipLeft() {
+        leftNanos = sampledNanos;
+    }
+
+    /** Returns whether this broker has transferred leadership during the present failure. */
+    synchronized boolean hasLeft() {
+        return leftNanos != null;
+    }
+
+    /** After a transfer all leaders may be reachable, but only until leadership returns. */
+    synchronized boolean declinesLeadership() {
+        return leftNanos != null || !unreachableSince.isEmpty();
+    }
+}

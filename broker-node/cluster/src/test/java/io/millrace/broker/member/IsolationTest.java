@@ -1,0 +1,118 @@
+package io.millrace.broker.member;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.ops.Reach;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** This is broker 1. It has replicas of the shards 0 and 1, but not of shard 2. */
+class IsolationTest {
+    private static final List<ShardEntry> SHARDS = List.of(
+            new ShardEntry(0, ShardEntry.Kind.METADATA, List.of(1, 2, 3)),
+            new ShardEntry(1, ShardEntry.Kind.DATA, List.of(1, 2, 3)),
+            new ShardEntry(2, ShardEntry.Kind.DATA, List.of(3, 4, 5)));
+
+    private final Isolation isolation = new Isolation();
+    private long now;
+    private boolean leadsAny;
+    private Set<Integer> led = Set.of(0, 1, 2);
+    private Set<Integer> silent = Set.of();
+    private Set<Integer> stopped = Set.of();
+
+    private Reach after(Duration time) {
+        Isolation.Sample sample = new Isolation.Sample(
+                SHARDS,
+                led.contains(0),
+                leadsAny,
+                led::contains,
+                broker -> !silent.contains(broker) && !stopped.contains(broker),
+                silent::contains);
+        isolation.observe(now, sample);
+        now += time.toNanos();
+        isolation.observe(now, sample);
+        return isolation.reach();
+    }
+
+    @Test
+    void aBrokerThatIsCutOffReleasesAllClientsUntilItReachesALeader() {
+        silent = Set.of(2, 3, 4, 5);
+        led = Set.of();
+
+        assertThat(after(Isolation.PATIENCE.minusNanos(1))).isEqualTo(Reach.FULL);
+        assertThat(after(Duration.ofNanos(1))).isEqualTo(new Reach(true, Set.of(), false));
+        assertThat(after(Isolation.CLIENT_PATIENCE)).isEqualTo(new Reach(true, Set.of(0, 1, 2), true));
+
+        silent = Set.of();
+        led = Set.of(0, 1, 2);
+        assertThat(after(Duration.ZERO)).isEqualTo(Reach.FULL);
+    }
+
+    @Test
+    void anElectionAfterAFrozenLeaderHasNoEffect() {
+        silent = Set.of(2);
+        led = Set.of(2);
+        var unused = after(Isolation.PATIENCE.minusNanos(1));
+        assertThat(isolation.shouldLeave()).isFalse();
+        assertThat(isolation.declinesLeadership()).isTrue();
+
+        led = Set.of(0, 1, 2);
+        assertThat(after(Duration.ofMinutes(1))).isEqualTo(Reach.FULL);
+        assertThat(isolation.declinesLeadership()).isFalse();
+    }
+
+    @Test
+    void aBrokerThatIsCutFromTheMetadataKeepsItsKafkaClientsWhileItLeads() {
+        silent = Set.of(2);
+        led = Set.of(1, 2);
+        leadsAny = true;
+        assertThat(after(Isolation.CLIENT_PATIENCE)).isEqualTo(new Reach(false, Set.of(0), false));
+        assertThat(isolation.shouldLeave()).isTrue();
+
+        leadsAny = false;
+        assertThat(after(Isolation.PATIENCE).isStranded()).isTrue();
+    }
+
+    @Test
+    void aShardWithoutAMajorityIsNoReasonToLeave() {
+        silent = Set.of(4, 5);
+        led = Set.of(0, 1);
+
+        assertThat(after(Duration.ofMinutes(1))).isEqualTo(Reach.FULL);
+        assertThat(isolation.shouldLeave()).isFalse();
+    }
+
+    @Test
+    void withoutAMajorityOfTheMetadataTheOtherShardsKeepTheirClients() {
+        stopped = Set.of(2, 3);
+        led = Set.of(2);
+
+        assertThat(after(Duration.ofMinutes(1))).isEqualTo(Reach.FULL);
+    }
+
+    @Test
+    void theSurvivorOfStoppedBrokersKeepsItsAmqpClients() {
+        stopped = Set.of(2, 3, 4, 5);
+        led = Set.of();
+
+        assertThat(after(Duration.ofMinutes(1))).isEqualTo(new Reach(true, Set.of(), false));
+    }
+
+    @Test
+    void leadershipReturnsWhenTheSilenceEndsOrAfterALimit() {
+        silent = Set.of(2);
+        isolation.leadershipLeft();
+        var unused = after(Isolation.MAX_DECLINE.minusNanos(1));
+        assertThat(isolation.declinesLeadership()).isTrue();
+        unused = after(Duration.ofNanos(1));
+        assertThat(isolation.declinesLeadership()).isFalse();
+
+        isolation.leadershipLeft();
+        silent = Set.of();
+        unused = after(Duration.ZERO);
+        assertThat(isolation.declinesLeadership()).isFalse();
+    }
+}
