@@ -111,15 +111,7 @@ final class MovePageIT {
         }
     }
 
-    private void returnWithMirrorMaker(Migration migration) throws IOException {
-        KafkaClients kafka = migration.source;
-        KafkaClients millrace = migration.target();
-        try (var producer = millrace.transactionalProducer("aborted")) {
-            producer.beginTransaction();
-            get(producer.send(KafkaClients.numbered("input", 0, -1)));
-            producer.abortTransaction();
-        }
-        migration.millrace("topic", "alter", "output", "--set", "retain.unconsumed.millis=1d");
+    private Program startMirrorMaker(Migration migration) throws IOException {
         // This Kafka has one broker.
         String replicas = Stream.of(
                         "",
@@ -133,10 +125,20 @@ final class MovePageIT {
                 .collect(Collectors.joining());
         Files.writeString(
                 directory.resolve("back.properties"),
-                addresses(migration, blocks(WAY_BACK).get(1)) + replicas);
+                addresses(migration, blocks(WAY_BACK).get(2)) + replicas);
+        return startTool(migration, commands(migration, WAY_BACK, 3).get(0));
+    }
 
-        try (Program mirrorMaker =
-                startTool(migration, commands(migration, WAY_BACK, 2).get(0))) {
+    private void returnWithMirrorMaker(Migration migration) throws IOException {
+        KafkaClients kafka = migration.source;
+        KafkaClients millrace = migration.target();
+        try (var producer = millrace.transactionalProducer("aborted")) {
+            producer.beginTransaction();
+            get(producer.send(KafkaClients.numbered("input", 0, -1)));
+            producer.abortTransaction();
+        }
+        migration.millrace("topic", "alter", "output", "--set", "retain.unconsumed.millis=1d");
+        try (Program mirrorMaker = startMirrorMaker(migration)) {
             awaitEqualValues(migration, mirrorMaker, "input");
             millrace.write("input", written.getAndAdd(200), 200);
             bill(millrace, 200);
@@ -148,7 +150,7 @@ final class MovePageIT {
             eventually("offsets that no longer change")
                     .during(Duration.ofSeconds(15))
                     .until(() -> {
-                        String now = String.join("", run(migration, WAY_BACK, 3));
+                        String now = String.join("", run(migration, WAY_BACK, 5));
                         return now.equals(shown.getAndSet(now))
                                 && kafka.committed("billing", "millrace.input").size() == PARTITIONS;
                     });
