@@ -112,6 +112,25 @@ final class QueueRightsTest {
     }
 
     @Test
+    void aQueueWithASimilarNameDoesNotOpenTheTopicOfAnother() throws Exception {
+        var unused = ann.createChannel().queueDeclare("hr/bonus", true, false, false, Map.of());
+        secured.user("clerk", false);
+        secured.access()
+                .addRules(List.of(
+                        new Rule(false, "user:clerk", "", Kind.TOPIC, "", true, Operation.ALL),
+                        new Rule(false, "user:clerk", "", Kind.QUEUE, "hr", true, Operation.ALL),
+                        new Rule(true, "user:clerk", "", Kind.QUEUE, "hr/bonus", false, Operation.WRITE)));
+        try (MillraceClient clerk = secured.connect("default", secured.token("clerk"))) {
+            String topic = clerk.queues().describe("hr/bonus").queue().topic();
+            clerk.queues().create("hr-bonus", topic, true, QueueSettings.DEFAULT);
+        }
+        assertThat(secured.access()
+                        .explain("clerk", Operation.WRITE, Kind.QUEUE, "hr-bonus")
+                        .isAllowed())
+                .isFalse();
+    }
+
+    @Test
     void sendingMessagesToTheDeadLetterExchangeNeedsTheRightToReadThem() throws Exception {
         var unused = ann.createChannel()
                 .queueDeclare("wages", true, false, false, Map.of("x-dead-letter-exchange", "amq.fanout"));

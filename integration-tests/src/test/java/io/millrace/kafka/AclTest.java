@@ -10,10 +10,13 @@ import io.millrace.client.Access;
 import io.millrace.testing.FullStage;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
@@ -57,10 +60,44 @@ final class AclTest {
         try (SecuredKafka secured = new SecuredKafka(directory)) {
             secured.user("ann", true);
             try (Admin admin = Admin.create(secured.client("SCRAM-SHA-256", "ann", SecuredKafka.PASSWORD))) {
+                certificates(secured, admin);
                 passwords(secured, admin);
                 rules(secured, admin);
             }
         }
+    }
+
+    private static void certificates(SecuredKafka secured, Admin admin) throws Exception {
+        secured.certifiedUser("cy", false);
+        get(admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1), new NewTopic("wages", 1, (short) 1)))
+                .all());
+        List<AclBinding> acls = List.of(
+                describing("User:CN=cy", "orders", AclPermissionType.ALLOW),
+                describing("User:*", "wages", AclPermissionType.ALLOW),
+                describing("User:CN=cy", "wages", AclPermissionType.DENY));
+        get(admin.createAcls(acls).all());
+        assertThat(get(admin.describeAcls(AclBindingFilter.ANY).values())).containsExactlyInAnyOrderElementsOf(acls);
+        assertThat(secured.access().rules()).hasSize(acls.size());
+        try (Admin cy = Admin.create(secured.client(secured.certificates.user("cy", Instant.now())))) {
+            assertThat(get(cy.listTopics().names())).containsExactly("orders");
+        }
+        BooleanSupplier seesOrders = () -> secured.access()
+                .explain("CN=cy", Access.Operation.DESCRIBE, Access.Kind.TOPIC, "orders")
+                .isAllowed();
+        assertThat(seesOrders.getAsBoolean()).isTrue();
+
+        secured.access().deleteUser("cy");
+        secured.certifiedUser("cy", false);
+        assertThat(seesOrders.getAsBoolean()).as("a new user of that name").isFalse();
+        secured.access().deleteUser("cy");
+        assertThat(get(admin.deleteAcls(List.of(AclBindingFilter.ANY)).all()))
+                .containsExactlyInAnyOrderElementsOf(acls);
+    }
+
+    private static AclBinding describing(String principal, String topic, AclPermissionType type) {
+        return new AclBinding(
+                new ResourcePattern(ResourceType.TOPIC, topic, PatternType.LITERAL),
+                new AccessControlEntry(principal, "*", AclOperation.DESCRIBE, type));
     }
 
     private static void passwords(SecuredKafka secured, Admin admin) throws Exception {
@@ -116,11 +153,12 @@ final class AclTest {
             secured.access()
                     .addRules(List.of(SecuredKafka.rule("bob", Access.Operation.READ, Access.Kind.QUEUE, "jobs")));
             get(admin.createAcls(List.of(read, group, idempotent)).all());
-            assertThat(get(admin.describeAcls(AclBindingFilter.ANY).values())).containsExactlyInAnyOrder(read, group);
+            assertThat(get(admin.describeAcls(AclBindingFilter.ANY).values()))
+                    .containsExactlyInAnyOrder(read, group, idempotent);
             assertThat(secured.access().rules()).hasSize(3);
             assertThat(get(admin.deleteAcls(List.of(read.toFilter())).all())).containsExactly(read);
             assertThat(get(admin.deleteAcls(List.of(AclBindingFilter.ANY)).all()))
-                    .containsExactly(group);
+                    .containsExactlyInAnyOrder(group, idempotent);
             assertThat(secured.access().rules())
                     .as("the rule for a queue, which Kafka does not know")
                     .hasSize(1);

@@ -215,6 +215,25 @@ class IdentityTokensTest {
                 .roles();
     }
 
+    private boolean hasUnknownRoles(String name, Object value) throws Exception {
+        return Objects.requireNonNull(check(claims().claim("groups", null).claim(name, value)))
+                .claims()
+                .hasUnknownRoles();
+    }
+
+    @Test
+    void omittedRolesAreUnknown() throws Exception {
+        assertThat(hasUnknownRoles("_claim_names", Map.of("groups", "src1"))).isTrue();
+        assertThat(hasUnknownRoles("hasgroups", true)).isTrue();
+        assertThat(hasUnknownRoles("hasgroups", "true")).isTrue();
+        assertThat(hasUnknownRoles("groups", List.of(Map.of("name", "guests")))).isTrue();
+        assertThat(hasUnknownRoles("groups", 7)).isTrue();
+
+        assertThat(hasUnknownRoles("groups", List.of())).isFalse();
+        assertThat(hasUnknownRoles("hasgroups", false)).isFalse();
+        assertThat(hasUnknownRoles("_claim_names", Map.of("group", "src1"))).isFalse();
+    }
+
     @Test
     void findsRolesByAPath() throws Exception {
         List<String> roles = List.of("Sales Team");

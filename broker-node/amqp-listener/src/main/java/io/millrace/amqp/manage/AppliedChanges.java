@@ -27,7 +27,12 @@ record AppliedChanges(Services services, BlockingCalls calls) implements Topolog
     @Override
     public boolean declareQueue(Caller caller, ClientMethod.QueueDeclare method, Consumer<AmqpQueue> checkExisting) {
         var wanted = new AmqpQueues.Wanted(
-                caller.qualify(method.queue()), method.durable(), false, method.autoDelete(), method.arguments());
+                caller,
+                caller.qualify(method.queue()),
+                method.durable(),
+                false,
+                method.autoDelete(),
+                method.arguments());
         AmqpQueue known = services.queues().find(wanted.queue());
         return calls.run(caller, method, "queue/" + method.queue(), () -> {
             if (known != null) {

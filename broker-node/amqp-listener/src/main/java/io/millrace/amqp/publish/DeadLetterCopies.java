@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes the dead letters of one queue, and charges them to its namespace. A message that leads to no queue, or that a
- * full queue refuses, is dropped unless its {@link DeadLetterRoute} keeps it. Called by one thread at a time.
+ * full queue refuses, is dropped unless its {@link DeadLetterRoute} keeps it. A message that {@link DeadLetterRights} refuses
+ * always stays. Called by one thread at a time.
  */
 final class DeadLetterCopies {
     /** Maximum number of kept messages that some of their target queues have, and others do not. */
@@ -71,11 +72,13 @@ final class DeadLetterCopies {
         if (served.isEmpty() && letter.copies() > 1 && copiedTo.size() >= MAX_PARTLY_COPIED) {
             return Sent.nothing(false);
         }
-        List<Target> targets = letter.targets().stream()
+        List<Target> allowed = publisher.letterRights().allowed(queue, letter).targets();
+        List<Target> targets = allowed.stream()
                 .filter(target -> !served.contains(target.queue().entry().id()))
                 .toList();
         long bytes = (long) letter.head().properties().length + message.body().length;
-        CompletableFuture<Boolean> all = CompletableFuture.completedFuture(true);
+        CompletableFuture<Boolean> all = CompletableFuture.completedFuture(
+                allowed.size() == letter.targets().size());
         for (Target target : targets) {
             CompletableFuture<Boolean> done = new CompletableFuture<>();
             publisher.publish(letter.only(target), message.body(), fault -> {

@@ -73,6 +73,13 @@ public record Envelope(AmqpExchanges exchanges, Head head, List<Target> targets,
             checkQueues.accept(keys);
         }
         List<Target> targets = exchanges.route(exchange, new RoutedMessage(keys, read.headers(), properties));
+        if (exchange.isEmpty()
+                && targets.stream()
+                        .anyMatch(target -> !target.queue().isDeclared()
+                                || target.queue().topic().queues().size() > 1)) {
+            // The queue may have been created after the check, on a topic with rules of its own.
+            checkQueues.accept(keys);
+        }
         if (Delay.millis(read.headers()) > Delay.MAX_MILLIS && targets.stream().anyMatch(Target::isDelayed)) {
             throw AmqpException.preconditionFailed(
                     "the header " + Delay.HEADER + " must be at most " + Delay.MAX_MILLIS + " ms (366 days)");

@@ -54,6 +54,7 @@ public final class Publisher {
     private final boolean mayForward;
     private final ReplyRoutes replies;
     private final LazyIndexes indexes;
+    private final DeadLetterRights letterRights;
     private final FullQueues full = new FullQueues();
     private final Map<UUID, BatchSender> senders = new ConcurrentHashMap<>();
     private final Map<UUID, LengthGuard> guards = new ConcurrentHashMap<>();
@@ -69,6 +70,7 @@ public final class Publisher {
         this.loops = loops;
         this.calls = context.calls();
         this.indexes = new LazyIndexes(core.metadata(), calls);
+        this.letterRights = new DeadLetterRights(core.logins());
         this.clock = clock;
         this.nanos = context.nanos();
         this.mayForward = context.forwarding() != null;
@@ -97,6 +99,10 @@ public final class Publisher {
     /** Returns the lane of messages that are still arriving, or wait for {@link #lane}. */
     public Lane receiveLane() {
         return mayForward ? Lane.FORWARD_RECEIVE : Lane.RECEIVE;
+    }
+
+    DeadLetterRights letterRights() {
+        return letterRights;
     }
 
     public ReplyRoutes replies() {
@@ -168,12 +174,13 @@ public final class Publisher {
     private Consumer<@Nullable Fault> deadLetterIfRefused(
             AmqpQueue queue, Envelope envelope, Message message, Set<UUID> refusers, Consumer<@Nullable Fault> stored) {
         return fault -> {
-            Envelope letter = fault != null
+            Envelope routed = fault != null
                             && isRefusal(fault)
                             && refusers.add(queue.entry().id())
                     ? new DeadMessage(queue, message, envelope.head().shared(), Reason.MAXLEN, clock.instant())
                             .route(envelope.exchanges())
                     : null;
+            Envelope letter = routed == null ? null : letterRights.allowed(queue, routed);
             if (letter != null && letter.isRouted()) {
                 // The publisher has paid for the refused copy, and its next message waits for the others.
                 core.admission()

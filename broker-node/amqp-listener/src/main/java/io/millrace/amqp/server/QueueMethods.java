@@ -81,7 +81,12 @@ final class QueueMethods {
             call(called, queue, () -> queues.declarePassive(qualify(queue), connection.id()), declared);
         } else {
             AmqpQueues.Wanted wanted = new AmqpQueues.Wanted(
-                    qualify(queue), declare.durable(), declare.exclusive(), declare.autoDelete(), declare.arguments());
+                    connection.caller(),
+                    qualify(queue),
+                    declare.durable(),
+                    declare.exclusive(),
+                    declare.autoDelete(),
+                    declare.arguments());
             Caller caller = connection.caller();
             Runnable beforeCreation = () -> Rights.check(caller, Rights.ofCreation(declare));
             call(called, queue, () -> queues.declare(wanted, connection.id(), beforeCreation), declared);

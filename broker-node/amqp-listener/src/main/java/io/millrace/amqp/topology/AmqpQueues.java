@@ -8,6 +8,8 @@ import io.millrace.amqp.queue.Replies;
 import io.millrace.amqp.queue.Vhosts;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.RouteAuthors;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEndContext;
@@ -15,8 +17,10 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.policy.PolicyKey;
 import io.millrace.broker.metadata.policy.PolicySet;
 import io.millrace.broker.metadata.policy.PolicyTarget;
+import io.millrace.broker.metadata.policy.QueueConfig;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
@@ -74,6 +78,7 @@ public final class AmqpQueues {
 
     /** What a client wants to declare. */
     public record Wanted(
+            Caller declarer,
             QualifiedName queue,
             boolean durable,
             boolean exclusive,
@@ -113,14 +118,16 @@ public final class AmqpQueues {
     public CompletableFuture<Figures> declare(Wanted wanted, UUID connection, Runnable beforeCreation) {
         Declaration declaration =
                 Declaration.of(wanted.durable(), wanted.exclusive(), wanted.autoDelete(), wanted.arguments());
-        return inTurn(wanted.queue(), () -> declare(wanted.queue(), declaration, connection, beforeCreation));
+        return inTurn(wanted.queue(), () -> declare(wanted, declaration, connection, beforeCreation));
     }
 
     private CompletableFuture<Figures> declare(
-            QualifiedName name, Declaration declaration, UUID connection, Runnable beforeCreation) {
+            Wanted wanted, Declaration declaration, UUID connection, Runnable beforeCreation) {
+        QualifiedName name = wanted.queue();
         Supplier<CompletableFuture<Figures>> fresh = () -> {
             beforeCreation.run();
-            return create(name, declaration, connection).thenApply(done -> new Figures(name.name(), 0, 0));
+            return create(wanted.declarer(), name, declaration, connection)
+                    .thenApply(done -> new Figures(name.name(), 0, 0));
         };
         AmqpQueue known = find(name);
         if (known == null) {
@@ -174,11 +181,15 @@ public final class AmqpQueues {
         known.check(name, hasDefaultType ? later.withQuorumDefault() : later);
     }
 
-    private CompletableFuture<Boolean> create(QualifiedName name, Declaration wanted, UUID connection) {
+    private CompletableFuture<Boolean> create(
+            Caller declarer, QualifiedName name, Declaration wanted, UUID connection) {
         Declaration declaration = checkNew(name, wanted);
         Map<String, String> stored = new HashMap<>(declaration.stored());
         if (declaration.exclusive()) {
             stored.putAll(exclusive.claim(connection));
+        }
+        if ("".equals(declaration.config().argument(PolicyKey.DEAD_LETTER_EXCHANGE.argument()))) {
+            stored.put(QueueConfig.DECLARER, RouteAuthors.declarer(declarer));
         }
         return topics.create(name, declaration, stored).handle((done, failure) -> {
             if (failure == null) {

@@ -65,14 +65,17 @@ public final class Origin extends CallCredentials {
                 : call.withValue(KEY, new Origin(caller, authorization));
     }
 
-    private static byte[] encode(Caller caller) {
+    static byte[] encode(Caller caller) {
         OnBehalf.Builder client = OnBehalf.newBuilder()
                 .setUser(caller.user())
                 .setAddress(caller.address())
-                .setToken(caller.login().token());
+                .setToken(caller.login().token())
+                .setCertificateSubject(caller.login().credential().certificateSubject());
         if (caller.login().credential() instanceof Credential.OfClaims claims) {
-            client.setClaims(
-                    IdentityClaims.newBuilder().addAllRoles(claims.roles()).setAdministrator(claims.isAdministrator()));
+            client.setClaims(IdentityClaims.newBuilder()
+                    .addAllRoles(claims.roles())
+                    .setUnknownRoles(claims.hasUnknownRoles())
+                    .setAdministrator(claims.isAdministrator()));
         }
         return client.build().toByteArray();
     }
@@ -91,9 +94,10 @@ public final class Origin extends CallCredentials {
                 client.hasClaims()
                         ? new Credential.OfClaims(
                                 Set.copyOf(client.getClaims().getRolesList()),
+                                client.getClaims().getUnknownRoles(),
                                 client.getClaims().getAdministrator(),
                                 Long.MAX_VALUE)
-                        : new Credential.Checked(client.getToken()));
+                        : new Credential.Checked(client.getToken(), client.getCertificateSubject()));
     }
 
     /** Runs a task in the context of a call, whose caller and origin it needs, on any thread. */

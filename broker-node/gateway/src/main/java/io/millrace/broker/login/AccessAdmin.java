@@ -1,8 +1,10 @@
 package io.millrace.broker.login;
 
+import com.google.common.collect.Lists;
 import io.millrace.broker.access.Access;
 import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.CertificateName;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Credential;
 import io.millrace.broker.access.DeletedUser;
@@ -11,6 +13,7 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.PasswordSalt;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.Rule;
+import io.millrace.broker.access.RuleMarker;
 import io.millrace.broker.access.Rules;
 import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.Token;
@@ -216,6 +219,12 @@ public final class AccessAdmin {
                         Formats.THIRD, metadata.image(), "Deleting a user with revoked certificates or DENY rules");
             }
             metadata.access().removeUser(name);
+            // The ALLOW rules for the user's certificates must not apply to a new user of this name.
+            List<Rule> markers = image().storedRules().stream()
+                    .filter(rule -> RuleMarker.of(rule) == RuleMarker.FOR_CERTIFICATE
+                            && certifiedUser(rule).equals(name))
+                    .toList();
+            Lists.partition(markers, MAX_CHANGED_RULES).forEach(metadata.access()::removeRules);
         });
     }
 
@@ -333,11 +342,26 @@ public final class AccessAdmin {
             caller.check(Operation.ALTER, covering(caller, Operation.ALTER, Resource.namespace(caller.namespace())));
         }
         // Both rights are checked before anything is changed.
-        Runnable adding = audited(caller, "add", added, () -> putRules(caller, added));
+        Runnable adding = audited(caller, "add", added, () -> putRules(caller, withMarkers(added)));
         Runnable removing =
-                audited(caller, "remove", removed, () -> metadata.access().removeRules(removed));
+                audited(caller, "remove", removed, () -> metadata.access().removeRules(withMarkers(removed)));
         adding.run();
         removing.run();
+    }
+
+    /** An ALLOW for the subject of a certificate applies only with its marker, which earlier releases did not store. */
+    private static List<Rule> withMarkers(Collection<Rule> rules) {
+        Stream<Rule> markers = rules.stream()
+                .filter(rule -> rule.effect() == Rule.Effect.ALLOW && RuleMarker.of(rule) == null)
+                .filter(rule -> !certifiedUser(rule).isEmpty())
+                .map(RuleMarker.FOR_CERTIFICATE::on);
+        return Stream.concat(rules.stream(), markers).toList();
+    }
+
+    /** Returns the user of the certificate that a rule names, or an empty string. */
+    private static String certifiedUser(Rule rule) {
+        CertificateName name = CertificateName.in(rule);
+        return name == null ? "" : name.user();
     }
 
     /** Checks the right to change these rules. Returns the work, with a line in the audit log for each rule. */
@@ -387,7 +411,10 @@ public final class AccessAdmin {
         }
     }
 
-    /** Returns the rules of the namespaces that the caller may describe; all rules if it may describe the cluster. */
+    /**
+     * Returns the rules of the namespaces that the caller may describe; all rules if it may describe the cluster. They
+     * include those with a {@link RuleMarker}.
+     */
     public List<Rule> rules(Caller caller) {
         requireSecured(caller);
         caller.check(Operation.DESCRIBE, covering(caller, Operation.DESCRIBE, Resource.namespace(caller.namespace())));
@@ -417,17 +444,27 @@ public final class AccessAdmin {
             return access.decide(caller, operation, resource);
         }
         Login login = caller.login();
+        String name = user;
         if (!user.equals(caller.user())) {
             Resource scope = resource.kind().isInNamespace() ? Resource.namespace(caller.namespace()) : resource;
             caller.check(Operation.DESCRIBE, covering(caller, Operation.DESCRIBE, scope));
-            boolean isStored = image().user(user) != null;
+            CertificateName certificate = image().user(user) == null ? CertificateName.parse(user) : null;
+            User certified = certificate == null ? null : image().user(certificate.user());
+            String subject = "";
+            if (certificate != null && certified != null && certified.method() == User.Method.CERTIFICATE) {
+                name = certified.name();
+                subject = certificate.text();
+            }
+            boolean isStored = image().user(name) != null;
             if (!isStored && (caller.may(Operation.DESCRIBE, Resource.CLUSTER) || !User.isExternalName(user))) {
                 throw noUser(user);
             }
             login = new Login(
-                    isStored ? new Credential.Checked() : new Credential.OfClaims(Set.of(), false, Long.MAX_VALUE));
+                    isStored
+                            ? new Credential.Checked("", subject)
+                            : new Credential.OfClaims(Set.of(), false, false, Long.MAX_VALUE));
         }
-        Caller asked = new Caller(user, "", login, caller.namespace(), access);
+        Caller asked = new Caller(name, "", login, caller.namespace(), access);
         return asked.mayEnter() ? access.decide(asked, operation, resource) : Rules.Decision.NONE;
     }
 

@@ -55,6 +55,7 @@ final class IdentityTokens {
     private final InstantSource clock;
     private final ProviderKeys keys;
     private final Pause nextWarning;
+    private final Pause nextRolesWarning;
     private final DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
     private final Cache<String, Known> known = CacheBuilder.newBuilder()
             .maximumWeight(MAX_REMEMBERED_CHARACTERS)
@@ -71,6 +72,7 @@ final class IdentityTokens {
         this.clock = clock;
         this.keys = new ProviderKeys(config, clock);
         this.nextWarning = new Pause(clock);
+        this.nextRolesWarning = new Pause(clock);
         processor.setJWSTypeVerifier(new DefaultJOSEObjectTypeVerifier<>(
                 JOSEObjectType.JWT,
                 new JOSEObjectType("application/jwt"),
@@ -151,10 +153,21 @@ final class IdentityTokens {
             return null; // the difference of clocks counts for the beginning only: streams end with their token
         }
         Set<String> roles = Set.copyOf(roles(claim(claims.getClaims(), config.rolesClaim())));
+        boolean hasUnknownRoles = hasUnknownRoles(claims.getClaims());
+        if (hasUnknownRoles && nextRolesWarning.begin(WARNING_PAUSE)) {
+            LOG.warn(
+                    "The JWT of user {} omits the claim {} (oidc.roles-claim), or has values in it that are not strings."
+                            + " Every DENY rule for a role applies to this user, and the omitted roles grant nothing."
+                            + " Entra ID omits more than 200 groups; use app roles instead. This is logged at most once"
+                            + " a minute.",
+                    user,
+                    config.rolesClaim());
+        }
         return new Identity(
                 user,
                 new Credential.OfClaims(
                         roles,
+                        hasUnknownRoles,
                         !config.adminRole().isEmpty() && roles.contains(config.adminRole()),
                         expiry.toInstant().toEpochMilli()));
     }
@@ -171,6 +184,22 @@ final class IdentityTokens {
             }
         }
         return found;
+    }
+
+    /**
+     * Whether the claim with the roles cannot be read, or the token only refers to it. A reference is a distributed claim
+     * of OpenID Connect, or Entra ID's {@code hasgroups}. The broker never follows it.
+     */
+    private boolean hasUnknownRoles(Map<String, Object> claims) {
+        String path = config.rolesClaim();
+        Object roles = claim(claims, path);
+        boolean isReadable = roles instanceof List<?> several
+                ? several.stream().allMatch(String.class::isInstance)
+                : roles == null || roles instanceof String;
+        return !isReadable
+                || (claims.get("_claim_names") instanceof Map<?, ?> names
+                        && names.keySet().stream().anyMatch(name -> (path + ".").startsWith(name + ".")))
+                || (path.equals("groups") && Boolean.parseBoolean(String.valueOf(claims.get("hasgroups"))));
     }
 
     private List<String> roles(@Nullable Object claim) {

@@ -7,6 +7,7 @@ import io.millrace.broker.access.Credential;
 import io.millrace.broker.access.Login;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.access.RouteAuthors;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.TokenText;
 import io.millrace.broker.access.User;
@@ -21,6 +22,7 @@ import io.millrace.tls.BrokerUri;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -98,6 +100,16 @@ public final class Logins {
     /** Returns the number of times that the keys of the identity provider could not be read. */
     public long keyFailures() {
         return identities == null ? 0 : identities.keyFailures();
+    }
+
+    /** Returns the newest users and rules. */
+    public AccessImage image() {
+        return access.image().get();
+    }
+
+    /** Returns a possible author of a dead-letter route who may not write to its target, if there is one. */
+    public Optional<String> refusedAuthor(RouteAuthors.Route route) {
+        return new RouteAuthors(access, identities != null, route).refused();
     }
 
     /** Returns the management of users, tokens and rules. */
@@ -196,7 +208,8 @@ public final class Logins {
 
     /** Returns the user whose name is that of the certificate. A user has one login method, and here it must be this. */
     Caller certified(ClientCertificate certificate, String host) {
-        Credential credential = new Credential.OfCertificate(certificate.beginMillis(), certificate.endMillis());
+        Credential credential =
+                new Credential.OfCertificate(certificate.subject(), certificate.beginMillis(), certificate.endMillis());
         if (!credential.isValid(certificate.user(), access.image().get(), clock.millis())) {
             throw refused(certificate.user(), host);
         }

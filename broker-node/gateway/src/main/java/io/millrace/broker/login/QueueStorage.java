@@ -28,11 +28,7 @@ public record QueueStorage(Supplier<ClusterImage> image) {
             return List.of();
         }
         String readable = readable(topic);
-        // Other queues may have been added to the topic, and its own queue may have been deleted without it.
-        List<String> own = topic.queues().values().stream()
-                .map(QueueEntry::sourceName)
-                .filter(queue -> isReadable(queue, readable))
-                .toList();
+        List<String> own = owners(topic);
         if (!own.isEmpty()) {
             return own;
         }
@@ -56,11 +52,23 @@ public record QueueStorage(Supplier<ClusterImage> image) {
         return topic == null ? List.of() : sources(topic, queue.name());
     }
 
-    private static List<QueueSource> sources(Topic topic, String name) {
+    /** Returns the topic of one of its queues, unless it was created for that queue. */
+    public static List<QueueSource> sources(Topic topic, String name) {
         QueueEntry queue = topic.queues().get(name);
-        return queue == null || (isStorage(topic) && isReadable(queue.sourceName(), readable(topic)))
+        // Several names can reduce to the one in the topic's name. Then each queue needs the rights of the others.
+        return queue == null || (isStorage(topic) && owners(topic).equals(List.of(queue.sourceName())))
                 ? List.of()
                 : List.of(new QueueSource(topic.name(), queue.group()));
+    }
+
+    /** Other queues may have been added to the topic, and its own queue may have been deleted without it. */
+    private static List<String> owners(Topic topic) {
+        String readable = readable(topic);
+        return topic.queues().values().stream()
+                .map(QueueEntry::sourceName)
+                .filter(queue -> isReadable(queue, readable))
+                .distinct()
+                .toList();
     }
 
     private static boolean isStorage(Topic topic) {

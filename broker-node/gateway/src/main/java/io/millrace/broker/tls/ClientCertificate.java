@@ -1,11 +1,9 @@
 package io.millrace.broker.tls;
 
+import io.millrace.broker.access.CertificateName;
 import io.millrace.tls.BrokerUri;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
-import java.util.List;
-import javax.naming.InvalidNameException;
-import javax.naming.ldap.LdapName;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -15,14 +13,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param broker id of the broker whose certificate it is, or {@link #SELF}; {@link BrokerUri#NONE}: no broker's
  * @param user the common name; empty: the certificate is not that of a user
+ * @param subject the distinguished name of a user's certificate, in the form of RFC 2253
  * @param beginMillis the time from which it is valid
  */
-public record ClientCertificate(int broker, String user, long beginMillis, long endMillis) {
+public record ClientCertificate(int broker, String user, String subject, long beginMillis, long endMillis) {
     /** This broker has connected to itself, for its console. */
     public static final int SELF = -1;
 
     /** The client has shown no certificate. */
-    public static final ClientCertificate NONE = new ClientCertificate(BrokerUri.NONE, "", 0, 0);
+    public static final ClientCertificate NONE = new ClientCertificate(BrokerUri.NONE, "", "", 0, 0);
 
     /**
      * Returns the certificate with which a connection began.
@@ -41,28 +40,20 @@ public record ClientCertificate(int broker, String user, long beginMillis, long 
         }
         Certificate[] own = session.getLocalCertificates();
         if (own != null && own.length > 0 && own[0].equals(shown)) {
-            return new ClientCertificate(SELF, "", 0, 0);
+            return new ClientCertificate(SELF, "", "", 0, 0);
         }
         return shown instanceof X509Certificate certificate
                 ? new ClientCertificate(
                         BrokerUri.broker(certificate),
                         BrokerUri.isPresent(certificate) ? "" : commonName(certificate),
+                        certificate.getSubjectX500Principal().getName(),
                         certificate.getNotBefore().toInstant().toEpochMilli(),
                         certificate.getNotAfter().toInstant().toEpochMilli())
                 : NONE;
     }
 
     private static String commonName(X509Certificate certificate) {
-        try {
-            List<String> names = new LdapName(
-                            certificate.getSubjectX500Principal().getName())
-                    .getRdns().stream()
-                            .filter(part -> part.getType().equalsIgnoreCase("CN"))
-                            .map(part -> String.valueOf(part.getValue()))
-                            .toList();
-            return names.size() == 1 ? names.get(0) : ""; // with several, the user is not clear
-        } catch (InvalidNameException e) {
-            return "";
-        }
+        CertificateName name = CertificateName.of(certificate.getSubjectX500Principal());
+        return name == null ? "" : name.user();
     }
 }

@@ -56,7 +56,12 @@ public record Access(
         if (user.isAdministrator()) {
             return Decision.ADMINISTRATOR;
         }
-        return new UserRights(this, current.rules(), user.subjects(), caller).decide(operation, resource);
+        return new UserRights(this, current.rules(), principal(user, caller), caller.namespace())
+                .decide(operation, resource);
+    }
+
+    private static Principal principal(User user, Caller caller) {
+        return Principal.of(user, caller.address(), caller.login().credential());
     }
 
     /**
@@ -72,7 +77,7 @@ public record Access(
         User user = user(caller, current);
         return (user != null
                         && (user.namespace().equals(namespace)
-                                || current.rules().allowsAny(user.subjects(), namespace)))
+                                || current.rules().allowsAny(principal(user, caller), namespace)))
                 || decide(caller, Operation.ALTER, Resource.CLUSTER).isAllowed();
     }
 
@@ -94,6 +99,6 @@ public record Access(
 
     boolean hasAnyPermission(Caller caller) {
         User user = user(caller);
-        return isAdministrator(caller) || (user != null && image.get().rules().allowsAnywhere(user.subjects()));
+        return isAdministrator(caller) || (user != null && image.get().rules().allowsAnywhere(principal(user, caller)));
     }
 }

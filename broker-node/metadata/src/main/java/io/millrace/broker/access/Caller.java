@@ -108,13 +108,15 @@ public record Caller(
             return;
         }
         String who = user.isEmpty() ? "An unauthenticated client" : "User " + user;
-        throw Faults.failed(
-                ErrorCode.NOT_AUTHORIZED,
-                resource.path(),
-                resource.equals(Resource.CLUSTER) || may(Operation.DESCRIBE, resource)
-                        ? who + " does not have the " + operation + " permission on " + resource + "."
-                        : "There is no " + resource + " that is visible to " + (user.isEmpty() ? "the client" : user)
-                                + ".");
+        String message = resource.equals(Resource.CLUSTER) || may(Operation.DESCRIBE, resource)
+                ? who + " does not have the " + operation + " permission on " + resource + "."
+                : "There is no " + resource + " that is visible to " + (user.isEmpty() ? "the client" : user) + ".";
+        if (login.credential().hasUnknownRoles()) {
+            message +=
+                    " The token does not list all groups or roles of the user, so every DENY rule for a role applies,"
+                            + " and the omitted roles grant nothing. Configure the identity provider to include them.";
+        }
+        throw Faults.failed(ErrorCode.NOT_AUTHORIZED, resource.path(), message);
     }
 
     /** Reports a refusal to the audit log, where the caller gets another fault than NOT_AUTHORIZED. */

@@ -41,6 +41,16 @@ public sealed interface Credential {
         return "";
     }
 
+    /** Whether the user may have roles that the proof does not list. */
+    default boolean hasUnknownRoles() {
+        return false;
+    }
+
+    /** Returns the subject of the client's certificate, in the form of RFC 2253; empty if there is none, or it is unknown. */
+    default String certificateSubject() {
+        return "";
+    }
+
     /** Returns the kind of the proof for the audit log, without secrets. */
     String describe();
 
@@ -49,9 +59,9 @@ public sealed interface Credential {
      *
      * @param token the id of the token that was checked; empty: there was none
      */
-    record Checked(String token) implements Credential {
+    record Checked(String token, String certificateSubject) implements Credential {
         public Checked() {
-            this("");
+            this("", "");
         }
 
         @Override
@@ -97,7 +107,12 @@ public sealed interface Credential {
      *
      * @param beginMillis from which it is valid; revocation compares it
      */
-    record OfCertificate(long beginMillis, long endMillis) implements Credential {
+    record OfCertificate(String certificateSubject, long beginMillis, long endMillis) implements Credential {
+        @Override
+        public boolean hasRightsOf(Credential next) {
+            return certificateSubject.equals(next.certificateSubject());
+        }
+
         @Override
         public String describe() {
             return "certificate";
@@ -117,7 +132,8 @@ public sealed interface Credential {
      *
      * @param roles are added to those in the user's row
      */
-    record OfClaims(Set<String> roles, boolean isAdministrator, long endMillis) implements Credential {
+    record OfClaims(Set<String> roles, boolean hasUnknownRoles, boolean isAdministrator, long endMillis)
+            implements Credential {
         public OfClaims {
             roles = Set.copyOf(roles);
         }
@@ -136,6 +152,7 @@ public sealed interface Credential {
         public boolean hasRightsOf(Credential next) {
             return next instanceof OfClaims claims
                     && roles.equals(claims.roles)
+                    && hasUnknownRoles == claims.hasUnknownRoles
                     && isAdministrator == claims.isAdministrator;
         }
 

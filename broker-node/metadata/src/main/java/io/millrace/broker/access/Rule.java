@@ -72,6 +72,10 @@ public record Rule(
         return new Rule(effect, other, address, namespace, kind, name, isPrefix, operation);
     }
 
+    Rule withAddress(String other) {
+        return new Rule(effect, subject, other, namespace, kind, name, isPrefix, operation);
+    }
+
     /** Whether formats 2 can store this rule. */
     public boolean fitsSecondFormats() {
         return PLAIN_SUBJECT.matcher(subject).matches()
@@ -80,7 +84,8 @@ public record Rule(
 
     /** Returns why such a rule must not be added; null: it may. */
     public @Nullable String fault() {
-        return address.equals(ANY) || InetAddresses.isInetAddress(address) ? formatFault() : addressFault();
+        String client = RuleMarker.unmarked(this).address;
+        return client.equals(ANY) || InetAddresses.isInetAddress(client) ? formatFault() : addressFault();
     }
 
     private String addressFault() {
@@ -139,6 +144,10 @@ public record Rule(
     /** Returns the rule as a sentence for people: {@code allow user:billing READ on topic orders-*}. */
     @Override
     public String toString() {
+        RuleMarker marker = RuleMarker.of(this);
+        if (marker != null) {
+            return marker + " marker: " + RuleMarker.unmarked(this);
+        }
         return effect.name().toLowerCase(Locale.ROOT) + " " + subject + " " + operation + " on "
                 + (kind == Resource.Kind.CLUSTER ? "the cluster" : kind.word() + " " + name + (isPrefix ? "*" : ""))
                 + (namespace.isDefault() || kind == Resource.Kind.NAMESPACE ? "" : " in namespace " + namespace)

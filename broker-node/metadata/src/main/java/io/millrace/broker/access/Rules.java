@@ -1,5 +1,7 @@
 package io.millrace.broker.access;
 
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
 import io.millrace.broker.name.Namespace;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -9,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,12 @@ public final class Rules {
     private final Map<Scope, TreeMap<String, List<Rule>>> byPrefix = new HashMap<>();
     /** The subjects of the rules that allow something, in each namespace. */
     private final Map<Namespace, Set<String>> allowed = new HashMap<>();
+
+    /** The subjects of rules that have the form of a certificate's subject. */
+    private final Map<String, CertificateName> certificates = new HashMap<>();
+
+    /** The ALLOW rules that apply to the certificate that they name, by its subject. */
+    private final SetMultimap<String, Rule> certified = HashMultimap.create();
 
     private record Scope(Namespace namespace, Resource.Kind kind) {}
 
@@ -37,6 +44,16 @@ public final class Rules {
 
     public Rules(Collection<Rule> rules) {
         for (Rule rule : rules) {
+            if (RuleMarker.of(rule) != null) {
+                continue;
+            }
+            CertificateName certificate = CertificateName.in(rule);
+            if (certificate != null && !certificate.user().isEmpty()) {
+                certificates.put(rule.subject(), certificate);
+                if (rule.effect() == Rule.Effect.ALLOW && rules.contains(RuleMarker.FOR_CERTIFICATE.on(rule))) {
+                    certified.put(certificate.text(), rule);
+                }
+            }
             Scope scope = new Scope(rule.namespace(), rule.kind());
             Map<String, List<Rule>> names = byName.computeIfAbsent(scope, any -> new HashMap<>());
             (rule.isPrefix() ? byPrefix.computeIfAbsent(scope, any -> new TreeMap<>()) : names)
@@ -55,21 +72,28 @@ public final class Rules {
     /**
      * Returns whether a client may do this.
      *
-     * @param subjects the client's user and roles, as rules name them, and {@link Rule#ANY}
      * @param namespace of the client
      */
-    public Decision decide(
-            Set<String> subjects, String address, Operation operation, Namespace namespace, Resource resource) {
-        Decision decision = decide(subjects, address, operation, applying(resource.scope(namespace), resource));
+    Decision decide(Principal client, Operation operation, Namespace namespace, Resource resource) {
+        Decision decision = decide(client, operation, applying(resource.scope(namespace), resource));
         return decision.decisive() == null && isImpliedByCluster(operation, resource.kind())
-                ? decide(subjects, address, operation, matching(Namespace.DEFAULT, Resource.CLUSTER))
+                ? decide(client, operation, matching(Namespace.DEFAULT, Resource.CLUSTER))
                 : decision;
     }
 
-    /** Whether a rule allows one of the subjects something in a namespace. */
-    boolean allowsAny(Set<String> subjects, Namespace namespace) {
+    /** Whether a rule allows a client something, regardless of the rules that deny it. */
+    boolean hasAllow(Principal client, Operation operation, Namespace namespace, Resource resource) {
+        List<Rule> rules = applying(resource.scope(namespace), resource);
+        rules.removeIf(rule -> rule.effect() == Rule.Effect.DENY);
+        return decide(client, operation, rules).isAllowed();
+    }
+
+    /** Whether a rule allows a client something in a namespace. */
+    boolean allowsAny(Principal client, Namespace namespace) {
         Set<String> known = allowed.getOrDefault(namespace, Set.of());
-        return subjects.stream().anyMatch(known::contains);
+        return client.subjects().stream().anyMatch(known::contains)
+                || certified.get(client.certificate()).stream()
+                        .anyMatch(rule -> rule.namespace().equals(namespace));
     }
 
     /** Whether the right to the cluster includes that to each resource of the kind. */
@@ -81,11 +105,10 @@ public final class Rules {
         };
     }
 
-    private static Decision decide(Set<String> subjects, String address, Operation operation, List<Rule> rules) {
-        Predicate<Rule> isForClient = rule -> subjects.contains(rule.subject()) && rule.isFor(address);
+    private Decision decide(Principal client, Operation operation, List<Rule> rules) {
         Rule allowing = null;
         for (Rule rule : rules) {
-            if (!isForClient.test(rule)) {
+            if (!names(rule, client) || !rule.isFor(client.address())) {
                 continue;
             }
             if (rule.effect() == Rule.Effect.DENY) {
@@ -97,6 +120,22 @@ public final class Rules {
             }
         }
         return new Decision(allowing != null, allowing);
+    }
+
+    /** An ALLOW applies to a client that is known to be its subject, and a DENY to one that may be. */
+    private boolean names(Rule rule, Principal client) {
+        if (client.subjects().contains(rule.subject())) {
+            return true;
+        }
+        if (rule.effect() == Rule.Effect.ALLOW) {
+            return !client.commonName().isEmpty() && certified.containsEntry(client.certificate(), rule);
+        }
+        CertificateName denied = client.commonName().isEmpty() ? null : certificates.get(rule.subject());
+        if (denied != null && denied.user().equals(client.commonName())) {
+            CertificateName shown = CertificateName.parse(client.certificate());
+            return shown == null || !denied.contradicts(shown);
+        }
+        return client.hasUnknownRoles() && rule.subject().startsWith("role:");
     }
 
     /** Returns the rules for a resource, and those for the namespace that contains it. */
@@ -141,8 +180,8 @@ public final class Rules {
         return length;
     }
 
-    /** Whether a rule of any namespace allows one of these subjects something. */
-    boolean allowsAnywhere(Set<String> subjects) {
-        return allowed.keySet().stream().anyMatch(namespace -> allowsAny(subjects, namespace));
+    /** Whether a rule of any namespace allows a client something. */
+    boolean allowsAnywhere(Principal client) {
+        return allowed.keySet().stream().anyMatch(namespace -> allowsAny(client, namespace));
     }
 }

@@ -2,10 +2,11 @@ package io.millrace.broker.access;
 
 import io.millrace.broker.access.Access.QueueSource;
 import io.millrace.broker.access.Rules.Decision;
-import java.util.Set;
+import io.millrace.broker.name.Namespace;
+import java.util.List;
 
 /** Applies the rules to one user. Where records have two names, as a topic and as a queue, the rules of both apply. */
-record UserRights(Access access, Rules rules, Set<String> subjects, Caller caller) {
+record UserRights(Access access, Rules rules, Principal client, Namespace namespace) {
     Decision decide(Operation operation, Resource resource) {
         Decision own = byName(operation, resource);
         if (!own.isAllowed()) {
@@ -13,29 +14,36 @@ record UserRights(Access access, Rules rules, Set<String> subjects, Caller calle
         }
         return switch (resource.kind()) {
             case TOPIC -> onTopic(own, operation, resource);
-            case QUEUE -> onQueue(own, operation, resource);
+            case QUEUE ->
+                onQueue(own, operation, resource, access.queueSources().apply(namespace.qualify(resource.name())));
             default -> own;
         };
     }
 
     private Decision byName(Operation operation, Resource resource) {
-        return rules.decide(subjects, caller.address(), operation, caller.namespace(), resource);
+        return rules.decide(client, operation, namespace, resource);
     }
 
     /** Rules for topics are also those for exchanges, so a wide one does not open the messages of a queue. */
     private Decision onTopic(Decision own, Operation operation, Resource topic) {
         boolean isWide = !names(own, Resource.Kind.TOPIC, Access.STORAGE_PREFIX);
         Decision result = own;
-        for (String name : access.storedQueues().apply(caller.qualify(topic.name()))) {
+        for (String name : access.storedQueues().apply(namespace.qualify(topic.name()))) {
             Resource queue = Resource.queue(name);
             result = both(result, byName(operation.onQueue(), queue), isWide && !queue.equals(Resource.EVERY_QUEUE));
         }
         return result;
     }
 
-    private Decision onQueue(Decision own, Operation operation, Resource queue) {
+    /** Whether the rules of a topic let a user who may write to a queue on it do so. */
+    boolean mayWriteThrough(Resource queue, QueueSource source) {
+        return onQueue(new Decision(true, null), Operation.WRITE, queue, List.of(source))
+                .isAllowed();
+    }
+
+    private Decision onQueue(Decision own, Operation operation, Resource queue, List<QueueSource> sources) {
         Decision result = own;
-        for (QueueSource source : access.queueSources().apply(caller.qualify(queue.name()))) {
+        for (QueueSource source : sources) {
             Resource topic = Resource.topic(source.topic());
             if (!source.group().isEmpty()) {
                 // No user has chosen to expose this topic, so a wide rule for queues does not open it.

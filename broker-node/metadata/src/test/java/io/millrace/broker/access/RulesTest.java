@@ -24,7 +24,7 @@ final class RulesTest {
 
     private static boolean allows(List<Rule> rules, Operation operation, Resource resource) {
         return new Rules(rules)
-                .decide(Set.of("*", "user:ann"), ADDRESS, operation, Namespace.DEFAULT, resource)
+                .decide(new Principal(Set.of("*", "user:ann"), ADDRESS), operation, Namespace.DEFAULT, resource)
                 .isAllowed();
     }
 
@@ -62,7 +62,10 @@ final class RulesTest {
 
         assertThat(List.of("2001:db8:0:0:0:0:0:7", "2001:db8:0:0:0:0:0:7%2", "2001:db8:0:0:0:0:0:8", ADDRESS, ""))
                 .map(address -> rules.decide(
-                                Set.of("*"), address, Operation.READ, Namespace.DEFAULT, Resource.topic("a"))
+                                new Principal(Set.of("*"), address),
+                                Operation.READ,
+                                Namespace.DEFAULT,
+                                Resource.topic("a"))
                         .isAllowed())
                 .containsExactly(true, true, false, false, false);
     }
@@ -105,7 +108,7 @@ final class RulesTest {
                         continue;
                     }
                     Resource resource = new Resource(kind, name);
-                    assertThat(compiled.decide(subjects, ADDRESS, operation, Namespace.DEFAULT, resource)
+                    assertThat(compiled.decide(new Principal(subjects, ADDRESS), operation, Namespace.DEFAULT, resource)
                                     .isAllowed())
                             .as("%s %s with %s", operation, resource, rules)
                             .isEqualTo(naive(rules, subjects, operation, resource));
@@ -153,7 +156,7 @@ final class RulesTest {
         for (Namespace namespace : List.of(Namespace.DEFAULT, acme, other)) {
             for (Operation operation : List.of(Operation.READ, Operation.WRITE)) {
                 for (Resource resource : List.of(Resource.topic("a"), Resource.topic("secret"), Resource.CLUSTER)) {
-                    if (rules.decide(Set.of("*"), ADDRESS, operation, namespace, resource)
+                    if (rules.decide(new Principal(Set.of("*"), ADDRESS), operation, namespace, resource)
                             .isAllowed()) {
                         allowed.add(operation + " " + namespace.qualify(resource.name()));
                     }

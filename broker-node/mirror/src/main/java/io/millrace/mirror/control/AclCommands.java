@@ -1,5 +1,6 @@
 package io.millrace.mirror.control;
 
+import io.millrace.broker.access.CertificateName;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.Rule;
@@ -10,12 +11,14 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** Writes the ACLs of a source as commands of the command line, for a POSIX shell. Pure. */
 record AclCommands(List<String> commands, List<String> warnings) {
     private static final int MAX_BYTES = 1 << 20;
+    private static final int MAX_CERTIFICATES = 1_000;
 
     /** Denials come first, so that a part of the commands never allows more than all of them. */
     static AclCommands of(Answers<String, Rule> acls, String topicPrefix) {
@@ -35,9 +38,24 @@ record AclCommands(List<String> commands, List<String> warnings) {
             }
             commands.add(command);
         }
+        rules.stream()
+                .map(CertificateName::in)
+                .filter(Objects::nonNull)
+                .map(AclCommands::certificateWarning)
+                .distinct()
+                .limit(MAX_CERTIFICATES)
+                .forEach(warnings::add);
         new TreeMap<>(acls.problems())
                 .forEach((acl, why) -> warnings.add("ACL " + acl + " cannot be converted to an access rule. " + why));
         return new AclCommands(List.copyOf(commands), List.copyOf(warnings));
+    }
+
+    private static String certificateWarning(CertificateName name) {
+        return name.user().isEmpty()
+                ? "the certificate " + name.text() + " cannot log in, because it does not have exactly one common name"
+                : "the certificate " + name.text() + " logs in as user:" + name.user()
+                        + ", and its ACLs apply to that user. Create it: millrace user create --method certificate -- "
+                        + Quote.forShell(name.user());
     }
 
     private static String command(Rule rule, String topicPrefix) {

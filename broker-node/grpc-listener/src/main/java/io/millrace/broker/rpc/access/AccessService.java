@@ -5,6 +5,7 @@ import io.millrace.broker.access.AccessImage;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.access.RuleMarker;
 import io.millrace.broker.access.Rules;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
@@ -240,7 +241,9 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
         Unary.answer(observer, errors, () -> {
             ListRulesResponse.Builder response = ListRulesResponse.newBuilder();
             Caller caller = Callers.current();
-            admin.rules(caller).forEach(rule -> response.addRules(AccessWire.rule(rule, caller.namespace())));
+            admin.rules(caller).stream()
+                    .filter(rule -> RuleMarker.of(rule) == null)
+                    .forEach(rule -> response.addRules(AccessWire.rule(rule, caller.namespace())));
             return response.build();
         });
     }

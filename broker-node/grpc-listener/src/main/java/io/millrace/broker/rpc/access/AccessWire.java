@@ -3,6 +3,7 @@ package io.millrace.broker.rpc.access;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.Rule;
+import io.millrace.broker.access.RuleMarker;
 import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.login.UnreadyClients;
@@ -100,7 +101,7 @@ final class AccessWire {
     }
 
     private static Rule rule(AccessRule rule, Namespace current) {
-        return new Rule(
+        Rule converted = new Rule(
                 rule.getDeny() ? Rule.Effect.DENY : Rule.Effect.ALLOW,
                 rule.getSubject(),
                 rule.getAddress().isEmpty() ? Rule.ANY : rule.getAddress(),
@@ -109,6 +110,10 @@ final class AccessWire {
                 rule.getName(),
                 rule.getPrefix(),
                 operation(rule.getOperation()));
+        if (RuleMarker.of(converted) != null) {
+            throw Faults.invalid("rules", "The address in a rule must be an IP address or *.");
+        }
+        return converted;
     }
 
     static Resource.Kind kind(AccessResourceKind kind) {

@@ -3,6 +3,7 @@ package io.millrace.kafka.api.security;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.Rule;
+import io.millrace.broker.access.RuleMarker;
 import io.millrace.broker.name.Namespace;
 import java.util.Locale;
 import java.util.Map;
@@ -29,10 +30,27 @@ public final class Acls {
 
     /** Returns the ACL of a rule; null: Kafka does not know such a resource or operation. */
     static @Nullable AclBinding of(Rule rule) {
-        ResourceType type = TYPES.get(rule.kind());
+        RuleMarker marker = RuleMarker.of(rule);
+        if (marker == null) {
+            return rule.operation() == Operation.MONITOR
+                    ? null
+                    : of(
+                            rule,
+                            TYPES.get(rule.kind()),
+                            AclOperation.valueOf(rule.operation().name()));
+        }
+        return marker == RuleMarker.FOR_CERTIFICATE
+                ? null
+                : of(
+                        RuleMarker.unmarked(rule),
+                        TYPES.getOrDefault(rule.kind(), ResourceType.CLUSTER),
+                        AclOperation.valueOf(marker.name()));
+    }
+
+    private static @Nullable AclBinding of(Rule rule, @Nullable ResourceType type, AclOperation operation) {
         // For Kafka the literal name * stands for all.
         boolean isStar = !rule.isPrefix() && rule.name().equals(Rule.ANY);
-        if (type == null || rule.operation() == Operation.MONITOR || isStar) {
+        if (type == null || isStar) {
             return null;
         }
         boolean isAll = rule.isPrefix() && rule.name().isEmpty();
@@ -42,7 +60,7 @@ public final class Acls {
                 new AccessControlEntry(
                         principal(rule.subject()),
                         rule.address(),
-                        AclOperation.valueOf(rule.operation().name()),
+                        operation,
                         AclPermissionType.valueOf(rule.effect().name())));
     }
 
@@ -89,24 +107,32 @@ public final class Acls {
         if (kind == Resource.Kind.CLUSTER && !pattern.name().equals(CLUSTER)) {
             throw new IllegalArgumentException("The name of the cluster resource must be " + CLUSTER + ".");
         }
-        if (kind == Resource.Kind.CLUSTER && !namespace.isDefault()) {
+        boolean isListedOnly = isWithoutEffect(acl);
+        if (kind == Resource.Kind.CLUSTER && !namespace.isDefault() && !isListedOnly) {
             throw new IllegalArgumentException("Only users in the default namespace can manage cluster ACLs.");
         }
         boolean isAll = !isPrefixed && pattern.name().equals(Rule.ANY);
+        String name = isAll || kind == Resource.Kind.CLUSTER ? "" : pattern.name();
+        if (kind == Resource.Kind.CLUSTER && isListedOnly && !isPrefixed) {
+            // It grants nothing in the cluster, so the users who manage the ACLs of a namespace may add it.
+            kind = Resource.Kind.NAMESPACE;
+            name = namespace.name();
+        }
         Rule rule = new Rule(
                 effect(acl.entry().permissionType()),
                 subject(acl.entry().principal()),
                 acl.entry().host(),
                 namespace,
                 kind,
-                isAll || kind == Resource.Kind.CLUSTER ? "" : pattern.name(),
+                name,
                 isAll || isPrefixed,
-                operation(acl.entry().operation()));
-        String fault = rule.fault();
+                // No release lists a rule for MONITOR as an ACL of its own.
+                isListedOnly ? Operation.MONITOR : operation(acl.entry().operation()));
+        String fault = RuleMarker.of(rule) == null ? rule.fault() : "The host must be an IP address or *.";
         if (fault != null) {
             throw new IllegalArgumentException(fault);
         }
-        return rule;
+        return isListedOnly ? RuleMarker.valueOf(acl.entry().operation().name()).on(rule) : rule;
     }
 
     private static Rule.Effect effect(AclPermissionType type) {

@@ -33,10 +33,7 @@ record CreateAcls(KafkaCore core) implements Api.Handler<CreateAclsRequestData> 
                 AclCreationResult result = new AclCreationResult();
                 results.add(result);
                 try {
-                    AclBinding acl = acl(wanted);
-                    if (!Acls.isWithoutEffect(acl)) {
-                        rules.add(Acls.rule(acl, call.caller().namespace()));
-                    }
+                    rules.add(Acls.rule(acl(wanted), call.caller().namespace()));
                     accepted.add(result);
                 } catch (IllegalArgumentException e) {
                     result.setErrorCode(KafkaError.INVALID_REQUEST).setErrorMessage(e.getMessage());

@@ -7,6 +7,7 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.Rule;
 import io.millrace.broker.name.Namespace;
+import java.util.List;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
@@ -47,6 +48,23 @@ final class AclsTest {
         }
         // Effects, subjects, operations without MONITOR; three kinds with three names each, and the cluster.
         assertThat(acls).isEqualTo(2 * 3 * 9 * (3 * 3 + 1));
+    }
+
+    @Test
+    void anAclWithoutEffectReadsBackInAnyNamespace() {
+        for (AclOperation operation : List.of(AclOperation.IDEMPOTENT_WRITE, AclOperation.CLUSTER_ACTION)) {
+            for (ResourceType type : List.of(ResourceType.CLUSTER, ResourceType.TOPIC)) {
+                for (String host : List.of("*", "10.0.0.1")) {
+                    AclBinding acl = new AclBinding(
+                            new ResourcePattern(type, "kafka-cluster", PatternType.LITERAL),
+                            new AccessControlEntry("User:ann", host, operation, AclPermissionType.DENY));
+                    Rule rule = Acls.rule(acl, new Namespace("shop"));
+                    assertThat(rule.fault()).isNull();
+                    assertThat(rule.namespace().name()).isEqualTo("shop");
+                    assertThat(Acls.of(rule)).isEqualTo(acl);
+                }
+            }
+        }
     }
 
     @Test

@@ -194,6 +194,10 @@ public final class QueuePolicy {
                         + value.value() + "'. Change that policy instead.");
     }
 
+    public boolean isFromPolicy(PolicyKey key) {
+        return values.isFromPolicy(key);
+    }
+
     /** Returns the values in force with their sources, given the policies of the queue's namespace. */
     public EffectivePolicy explain(PolicySet policies) {
         String policy = stored.config().policy(Kind.POLICY);

@@ -29,6 +29,9 @@ public record QueueConfig(Map<String, String> stored) {
     /** Marks an auto-delete queue that has had a consumer. */
     public static final String CONSUMED = "amqp.consumed";
 
+    /** Identifies the user who declared a queue whose dead letters pass the default exchange. */
+    public static final String DECLARER = "amqp.declarer";
+
     /** This argument lists the arguments that an import took from a policy, separated by commas. */
     public static final String POLICY_ARGUMENTS = "x-millrace-policy-arguments";
 
@@ -78,6 +81,11 @@ public record QueueConfig(Map<String, String> stored) {
     /** Whether the topic was created for an AMQP queue. Clients cannot change that. */
     public boolean isDeclared() {
         return stored.containsKey(DURABLE);
+    }
+
+    /** Returns the value of {@link #DECLARER}, or an empty string. */
+    public String declarer() {
+        return stored.getOrDefault(DECLARER, "");
     }
 
     public boolean isStrict() {
