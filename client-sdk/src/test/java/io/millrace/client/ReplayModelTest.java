@@ -31,6 +31,11 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(120)
 class ReplayModelTest {
+    private static final Duration SHORT_POLL = Duration.ofMillis(2);
+
+    /** The client takes seconds to report a lost end, and short polls would keep a CPU busy meanwhile. */
+    private static final Duration LONG_POLL = Duration.ofSeconds(1);
+
     @Seeds(60)
     @AlsoNightly
     void storesEachRecordOnceOrReportsTheLoss(long seed) throws IOException {
@@ -99,7 +104,7 @@ class ReplayModelTest {
                 case 19, 20, 21 -> crash();
                 case 22, 23 -> catchUp();
                 case 24 -> rollBack();
-                default -> poll();
+                default -> poll(SHORT_POLL);
             }
         }
 
@@ -205,7 +210,7 @@ class ReplayModelTest {
         }
 
         private void pollAndForget() {
-            Throwable failure = catchThrowable(() -> consumer.poll(Duration.ofMillis(2)));
+            Throwable failure = catchThrowable(() -> consumer.poll(SHORT_POLL));
             if (failure != null) {
                 assertThat(failure).isInstanceOf(OffsetOutOfRangeException.class);
             }
@@ -258,9 +263,9 @@ class ReplayModelTest {
             end = follows ? null : consumer.progress().end();
         }
 
-        private void poll() {
+        private void poll(Duration timeout) {
             try {
-                for (ConsumerRecord record : random.nextBoolean() ? consumer.poll(Duration.ofMillis(2)) : pollViews()) {
+                for (ConsumerRecord record : random.nextBoolean() ? consumer.poll(timeout) : pollViews(timeout)) {
                     Log log = logs.get(record.partition());
                     pass(record.partition(), record.offset());
                     log.passed.add(record.timestampMillis());
@@ -279,11 +284,11 @@ class ReplayModelTest {
         }
 
         /** The handler sometimes throws, because it calls the consumer. Its record must then come again. */
-        private List<ConsumerRecord> pollViews() {
+        private List<ConsumerRecord> pollViews(Duration timeout) {
             List<ConsumerRecord> copies = new ArrayList<>();
             List<RecordView> views = new ArrayList<>();
             try {
-                int count = consumer.pollViews(Duration.ofMillis(2), view -> {
+                int count = consumer.pollViews(timeout, view -> {
                     if (random.nextInt(10) == 0) {
                         consumer.assign(List.of());
                     } else if (random.nextInt(20) == 0) {
@@ -371,7 +376,7 @@ class ReplayModelTest {
                 assertThat(deadline - System.nanoTime())
                         .as("the time left to catch up")
                         .isPositive();
-                poll();
+                poll(LONG_POLL);
             }
             save();
             assertThat(consumer.progress().done()).isEqualTo(consumer.progress().total());
