@@ -718,6 +718,46 @@ final class ForwardingTest {
     }
 
     @Test
+    void stalledReadersLeaveMemoryForOtherForwardedReads() {
+        try (TestCluster cluster =
+                TestCluster.start(directory, 3, "limits.bytes-in-flight=32MiB", "limits.stall-time=1h")) {
+            spread(cluster, "t");
+            TestBroker broker = cluster.broker(1);
+            int batches = 16 * PARTITIONS;
+            try (TestCall<ProduceRequest, ProduceResponse> writer = produce(broker)) {
+                for (int i = 0; i < batches; i++) {
+                    // The last batch of each partition needs more than its share of any response.
+                    ByteBuffer batch = batch(i, i < batches - PARTITIONS ? 60_000 : BIG - 1000);
+                    assertThat(writer.send(ProduceFetchTest.request("t", i % PARTITIONS, batch))
+                                    .getResults(0)
+                                    .hasError())
+                            .isFalse();
+                }
+            }
+            FetchRequest all = ask("t", new long[PARTITIONS], 1_000).toBuilder()
+                    .setMaxBytes(4 * BIG)
+                    .build();
+            for (int i = 0; i < 12; i++) {
+                StalledFetches stalled = slow(broker);
+                stalled.ask(all);
+                stalled.ask(all);
+            }
+            await().until(() -> figure(broker, "millrace_inflight_bytes{lane=\"forward_read\"}") > 6 * BIG);
+
+            SubscribeRequest.Builder request =
+                    SubscribeRequest.newBuilder().setTopic("t").setStopAtEnd(true);
+            request.getFromBuilder().setStart(true);
+            assertThat(FetchServiceGrpc.newBlockingStub(broker.forwardingChannel())
+                            .withDeadlineAfter(PATIENCE)
+                            .subscribe(request.build()))
+                    .toIterable()
+                    .flatExtracting(SubscribeResponse::getRecordsList)
+                    .hasSize(batches);
+            assertThat(figure(broker, "millrace_inflight_disconnects_total")).isZero();
+        }
+    }
+
+    @Test
     void brokersThatForwardToEachOtherDoNotWaitForEachOthersMemory() throws Exception {
         try (TestCluster cluster = TestCluster.start(directory, 3, "limits.bytes-in-flight=8MiB")) {
             Map<Integer, Integer> partitionOf = new TreeMap<>();
@@ -753,7 +793,11 @@ final class ForwardingTest {
     }
 
     private static ByteBuffer bigBatch(int seed) {
-        byte[] value = new byte[BIG - 1000];
+        return batch(seed, BIG - 1000);
+    }
+
+    private static ByteBuffer batch(int seed, int valueBytes) {
+        byte[] value = new byte[valueBytes];
         new Random(seed).nextBytes(value);
         BatchBuilder builder = new BatchBuilder(BIG);
         builder.append(1, null, value);

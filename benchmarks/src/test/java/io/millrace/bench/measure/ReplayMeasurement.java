@@ -43,7 +43,7 @@ final class ReplayMeasurement {
         }
     }
 
-    private static void write(MillraceClient client, String topic, int partitions, int records) {
+    static void write(MillraceClient client, String topic, int partitions, int records) {
         client.admin().createTopic(NewTopic.of(topic, partitions));
         byte[] value = new byte[RECORD_BYTES];
         try (Producer producer = client.newProducer()) {

@@ -43,15 +43,18 @@ public interface Reading {
      */
     CompletableFuture<@Nullable FetchResponse> read(int allowedBytes);
 
-    /** Returns the size of the answers that other brokers have ready, once the reading is readable. */
+    /** Returns whether the read takes records from other brokers, once the reading is readable. */
+    boolean isRemote();
+
+    /** Returns the size of the answers that other brokers have ready. The rest of a read adapts to its memory. */
     int remoteBytes();
 
     /** Estimates the size of the whole answer, once the reading is readable. */
     long availableBytes();
 
     /**
-     * Releases resources at other brokers until the next read. Called when the reading is readable, but has to wait for
-     * its turn.
+     * Discards the answers that other brokers have ready, so that the read requests only what fits its memory. Before
+     * {@link #start}, it means that no answers are prepared, which suits only a fetch that does not wait.
      */
     void rest();
 

@@ -15,9 +15,6 @@ public final class RemoteBacklogs {
     /** One partition of a fetch is enough to recognize it. */
     private static final int MAX_PARTITIONS = 64;
 
-    /** A smaller response fits the window of a waiting fetch. */
-    private static final int LARGE_BYTES = Forwarding.WINDOW_BYTES / 4;
-
     private record Partition(ByteString topicId, String topic, int number) {
         static Partition of(FetchPart part) {
             return new Partition(part.getTopicId(), part.getTopic(), part.getPartition());
@@ -39,9 +36,6 @@ public final class RemoteBacklogs {
     }
 
     synchronized void answered(FetchRequest request, FetchResponse response) {
-        if (response.getSerializedSize() < LARGE_BYTES) {
-            return;
-        }
         for (FetchResult result : response.getResultsList()) {
             if (!result.getBatches().isEmpty()) {
                 ends.put(

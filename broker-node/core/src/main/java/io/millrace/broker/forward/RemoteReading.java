@@ -6,6 +6,7 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.millrace.broker.admission.Admission;
 import io.millrace.error.FaultException;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.FetchRequest;
@@ -23,9 +24,12 @@ import org.jspecify.annotations.Nullable;
  * long, the call is cancelled, and repeated when its turn has come. Thread safe.
  *
  * <p>Such a call has a small window, because it has no grant yet. The fetch of a backlog need not wait, so it obtains its grant
- * first, and its call has a window for the whole response.
+ * first, and its call has a window for the whole response. That call requests only as much as the grant covers.
  */
 final class RemoteReading implements Reading {
+    /** The fields of a response may exceed the limit for its batches by this much. */
+    private static final int FIELD_BYTES = Admission.SMALL_BYTES;
+
     private final int broker;
     private final FetchRequest request;
     private final PartRotation rotation;
@@ -50,6 +54,9 @@ final class RemoteReading implements Reading {
     @GuardedBy("lock")
     private boolean isUnwanted;
 
+    @GuardedBy("lock")
+    private boolean isResting;
+
     RemoteReading(int broker, FetchRequest request, int maxBytes, RemoteBacklogs backlogs, Forwarding forwarding) {
         this.backlogs = backlogs;
         this.broker = broker;
@@ -64,16 +71,16 @@ final class RemoteReading implements Reading {
     @Override
     public void start(Runnable whenReadable) {
         onReadable = whenReadable;
-        if (backlogs.take(request)) {
+        if (backlogs.take(request) || isResting()) {
             announcedBytes = maxBytes;
             becomeReadable();
         } else {
-            begin(request);
+            begin(request, Integer.MAX_VALUE);
         }
     }
 
-    private void begin(FetchRequest asked) {
-        Attempt attempt = new Attempt();
+    private void begin(FetchRequest asked, int allowedBytes) {
+        Attempt attempt = new Attempt(allowedBytes);
         synchronized (lock) {
             if (isUnwanted) {
                 return;
@@ -98,17 +105,26 @@ final class RemoteReading implements Reading {
             attempt.ask();
         } else if (!answer.isDone()) {
             // The call has not begun, or was cancelled by rest().
-            begin(request.toBuilder()
-                    .setMaxWaitMillis(0)
-                    .setMaxBytes(Math.min(maxBytes, allowedBytes))
-                    .build());
+            begin(
+                    request.toBuilder()
+                            .setMaxWaitMillis(0)
+                            .setMaxBytes(Math.min(maxBytes, allowedBytes))
+                            .build(),
+                    allowedBytes);
         }
         return answer;
     }
 
     @Override
+    public boolean isRemote() {
+        return announcedBytes > 0;
+    }
+
+    @Override
     public int remoteBytes() {
-        return announcedBytes;
+        synchronized (lock) {
+            return current == null ? 0 : announcedBytes;
+        }
     }
 
     @Override
@@ -123,6 +139,7 @@ final class RemoteReading implements Reading {
             if (isAsked) {
                 return;
             }
+            isResting = true;
             attempt = current;
             current = null;
         }
@@ -160,6 +177,12 @@ final class RemoteReading implements Reading {
         }
     }
 
+    private boolean isResting() {
+        synchronized (lock) {
+            return isResting;
+        }
+    }
+
     private boolean isAsked() {
         synchronized (lock) {
             return isAsked;
@@ -192,8 +215,13 @@ final class RemoteReading implements Reading {
 
     /** One call. The fields of the reading store whether its answer is still needed. */
     private final class Attempt extends ClientCall.Listener<FetchResponse> {
+        private final int allowedBytes;
         private volatile boolean isDropped;
         private volatile @Nullable ClientCall<FetchRequest, FetchResponse> call;
+
+        private Attempt(int allowedBytes) {
+            this.allowedBytes = allowedBytes;
+        }
 
         private void begin(FetchRequest asked) {
             ClientCall<FetchRequest, FetchResponse> opened = forwarding.newRead(
@@ -228,8 +256,12 @@ final class RemoteReading implements Reading {
 
         @Override
         public void onHeaders(Metadata headers) {
-            if (!isDropped) {
-                Integer announced = Ints.tryParse(Objects.toString(headers.get(RESPONSE_BYTES), ""));
+            Integer announced = Ints.tryParse(Objects.toString(headers.get(RESPONSE_BYTES), ""));
+            if (announced != null && announced - FIELD_BYTES > allowedBytes) {
+                // A leader returns the first batch whatever its size.
+                drop("the response exceeds its memory");
+                answer.completeExceptionally(new TooLargeException(announced));
+            } else if (!isDropped) {
                 announcedBytes = announced == null ? maxBytes : announced;
                 becomeReadable();
             }
@@ -238,7 +270,9 @@ final class RemoteReading implements Reading {
         @Override
         public void onMessage(FetchResponse response) {
             traffic.responseReceived(response);
-            backlogs.answered(request, response);
+            if (response.getSerializedSize() - FIELD_BYTES <= maxBytes) {
+                backlogs.answered(request, response);
+            }
             answer.complete(plain(rotation.revert(response)));
         }
 

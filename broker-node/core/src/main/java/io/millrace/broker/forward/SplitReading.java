@@ -6,6 +6,7 @@ import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.FetchResult;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +42,7 @@ final class SplitReading implements Reading {
     private boolean isAbandoned;
 
     private volatile @Nullable Runnable onReadable;
+    private volatile boolean isResting;
 
     /** @param parts the request's parts that one broker leads; {@code begin} reads them there */
     record Share(List<Integer> parts, Function<FetchRequest, Reading> begin) {}
@@ -103,13 +105,15 @@ final class SplitReading implements Reading {
         }
         for (int i = 0; i < begun.size(); i++) {
             int index = i;
+            if (isResting && !waits) {
+                begun.get(i).rest();
+            }
             begun.get(i).start(() -> onShare.accept(index));
         }
     }
 
     @Override
     public CompletableFuture<@Nullable FetchResponse> read(int allowedBytes) {
-        int localBytes = Math.max(1, allowedBytes - remoteBytes());
         List<Integer> chosen;
         List<Reading> all;
         boolean isLast;
@@ -123,12 +127,27 @@ final class SplitReading implements Reading {
                 all.get(i).abandon();
             }
         }
-        List<CompletableFuture<@Nullable FetchResponse>> answers = chosen.stream()
-                .map(all::get)
-                .map(share -> share.read(share.remoteBytes() + localBytes))
-                .toList();
+        List<CompletableFuture<@Nullable FetchResponse>> answers =
+                read(chosen.stream().map(all::get).toList(), allowedBytes);
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        failure.getCause() instanceof TooLargeException first
+                                ? new TooLargeException(Ints.saturatedCast((long) first.neededBytes() * shares.size()))
+                                : failure))
                 .thenApply(nothing -> answer(chosen, answers, isLast));
+    }
+
+    /** The answers that are ready take their sizes, and the other shares divide the remaining memory equally. */
+    private static List<CompletableFuture<@Nullable FetchResponse>> read(List<Reading> chosen, int allowedBytes) {
+        int[] ready = chosen.stream().mapToInt(Reading::remoteBytes).toArray();
+        long others = Arrays.stream(ready).filter(bytes -> bytes == 0).count();
+        long remaining = allowedBytes - Arrays.stream(ready).asLongStream().sum();
+        int each = (int) Math.max(1, remaining / Math.max(1, others));
+        List<CompletableFuture<@Nullable FetchResponse>> answers = new ArrayList<>();
+        for (int i = 0; i < ready.length; i++) {
+            answers.add(chosen.get(i).read(ready[i] == 0 ? each : ready[i]));
+        }
+        return answers;
     }
 
     private @Nullable FetchResponse answer(
@@ -153,6 +172,11 @@ final class SplitReading implements Reading {
     }
 
     @Override
+    public boolean isRemote() {
+        return now().stream().anyMatch(Reading::isRemote);
+    }
+
+    @Override
     public int remoteBytes() {
         return Ints.saturatedCast(now().stream().mapToLong(Reading::remoteBytes).sum());
     }
@@ -164,6 +188,7 @@ final class SplitReading implements Reading {
 
     @Override
     public void rest() {
+        isResting = true;
         now().forEach(Reading::rest);
     }
 

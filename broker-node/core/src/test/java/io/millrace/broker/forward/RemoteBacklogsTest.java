@@ -32,9 +32,11 @@ class RemoteBacklogsTest {
     }
 
     @Test
-    void onlyTheNextFetchOfALargeBacklogSkipsItsWait() {
-        answer(100);
+    void onlyTheNextFetchOfABacklogSkipsItsWait() {
+        answer(0);
         assertThat(backlogs.take(fetch(0, 1))).isFalse();
+        answer(100);
+        assertThat(backlogs.take(fetch(0, 1))).isTrue();
         answer(1 << 20);
         assertThat(backlogs.take(fetch(1, 50))).isFalse();
         assertThat(backlogs.take(fetch(0, 50))).isTrue();

@@ -135,15 +135,21 @@ final class BudgetedRead {
 
     private CompletableFuture<@Nullable Answer> admitAndRead(long leastBytes) {
         long needed = neededBytes(leastBytes);
+        if (needed > Admission.SMALL_BYTES && reading().remoteBytes() > 0) {
+            Grant spare = admission.trySpare(caller, lane(), Math.max(wantedBytes(), needed));
+            if (spare != null) {
+                return read(spare, leastBytes);
+            }
+            rest(); // a leader's memory must not wait for this broker's, and a smaller read may not have to wait at all
+            needed = neededBytes(leastBytes);
+        }
         CompletableFuture<Grant> granted = new CompletableFuture<>();
         Grant grant;
         if (needed <= Admission.SMALL_BYTES) {
             grant = admission.admitUpTo(caller, lane(), wantedBytes(), Runnable::run, granted::complete);
         } else {
             grant = admission.admit(caller, lane(), needed, Runnable::run, granted::complete);
-            if (!granted.isDone()) {
-                rest(); // a leader's memory must not wait for this broker's
-            } else if (needed < readings.maxBytes(request)) {
+            if (granted.isDone() && needed < readings.maxBytes(request)) {
                 grant.tryResize(readings.maxBytes(request));
             }
         }
@@ -211,13 +217,14 @@ final class BudgetedRead {
             reading = again;
         }
         CompletableFuture<Boolean> readable = new CompletableFuture<>();
+        again.rest();
         again.start(() -> readable.complete(true));
         return readable.thenCompose(any -> read(neededBytes));
     }
 
-    /** Returns whether other brokers have supplied records. */
+    /** As {@link Reading#isRemote}. */
     boolean isRemote() {
-        return reading().remoteBytes() > 0;
+        return reading().isRemote();
     }
 
     /** As {@link Reading#rest}. */

@@ -228,6 +228,11 @@ record Readings(
         }
 
         @Override
+        public boolean isRemote() {
+            return false;
+        }
+
+        @Override
         public int remoteBytes() {
             return 0;
         }
