@@ -92,6 +92,7 @@ SMALL_WRITES = [
     *_both_clients("six-partitions", "produce", "Six partitions", mb_per_s="MB/s"),
 ]
 BATCHES = _both_clients("batches", "produce", "Large batches", "kafka-batches", mb_per_s="MB/s", synced_mb_per_s="MB/s with writeback", cpu_per_gb="CPU seconds per GB")
+BATCHES_ONE = _both_clients("batches-one", "one-partition", "Large batches to one partition", "kafka-batches", mb_per_s="MB/s")
 PRODUCERS = _both_clients("producers", "producers", "Four producers", mb_per_s="MB/s", cpu_per_gb="CPU seconds per GB")
 TRANSACTIONS = [Row("transactions", "One producer, 100 records each: transactions/s", "transactions", ("rate",), "kafka", "kafka")]
 SHARE_GROUP = [
@@ -118,8 +119,8 @@ class Setup:
 
 
 SETUPS = {
-    "cluster": Setup("Three brokers", 3, False, 480, [*STREAMING, *OPTIONAL, *SMALL_WRITES, *BATCHES, *PRODUCERS, *TRANSACTIONS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
-    "standalone": Setup("One broker", 1, False, 160, [*SUMMARY, *SMALL_WRITES, *BATCHES, *PRODUCERS]),
+    "cluster": Setup("Three brokers", 3, False, 480, [*STREAMING, *OPTIONAL, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS, *TRANSACTIONS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
+    "standalone": Setup("One broker", 1, False, 160, [*SUMMARY, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS]),
     "tls": Setup("Three brokers with TLS", 3, True, 300, BATCHES),
 }
 ALL = [row for setup in SETUPS.values() for row in setup.rows]
