@@ -86,7 +86,7 @@ final class ReadinessTest {
     }
 
     @Test
-    void aBrokerIsNeededUntilItIsDrained() {
+    void aBrokerIsNeededUntilItIsDrainedAndBothKeepServing() {
         try (TestCluster cluster = TestCluster.start(directory, 1)) {
             assertThat(command(cluster, "cluster", "can-stop", "1").exitCode()).isEqualTo(4);
             assertThat(command(cluster, "cluster", "can-stop", "1", "--replicated-only")
@@ -96,9 +96,16 @@ final class ReadinessTest {
             eventually().until(second::readiness, text -> text.contains("\"neededBrokers\":[1,2]"));
             assertThat(second.metric("millrace_brokers")).isEqualTo(2);
 
+            eventually().until(() -> serving(second) == 200 && serving(cluster.broker(1)) == 200);
             CliTool.Run replace = command(cluster, "cluster", "replace", "1", "2");
             assertThat(replace.exitCode()).as("%s", replace).isZero();
-            eventually().until(second::readiness, text -> text.contains("\"neededBrokers\":[2]"));
+            eventually()
+                    .pollInterval(Duration.ofMillis(20))
+                    .failFast(() -> assertThat(List.of(cluster.broker(1), second))
+                            .allSatisfy(broker -> assertThat(serving(broker))
+                                    .as(broker::readiness)
+                                    .isEqualTo(200)))
+                    .until(second::readiness, text -> text.contains("\"neededBrokers\":[2]"));
             cluster.stop(1);
 
             second.createTopic("orders", 1);

@@ -16,6 +16,7 @@ import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.ops.Reach;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.periodic.TaskFailures;
@@ -55,6 +56,7 @@ public final class ActiveMember implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ActiveMember.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
     private static final Duration DISK_INTERVAL = Duration.ofMillis(DiskStalls.SAMPLE_MILLIS);
+    private static final Duration REACH_INTERVAL = Duration.ofMillis(500);
     private static final Duration STATUS_TIMEOUT = Duration.ofMillis(500);
 
     private final Membership membership;
@@ -73,6 +75,8 @@ public final class ActiveMember implements AutoCloseable {
     private final ClusterInspector inspector;
     private final ControllerRuntime<PlacementLoop> placement;
     private final AtomicBoolean isRefused = new AtomicBoolean();
+    private final Isolation isolation = new Isolation();
+    private final Serving serving = new Serving();
     private volatile @Nullable Registration registration;
     private volatile Consumer<Fault> onRefusal = fault -> {};
 
@@ -177,6 +181,31 @@ public final class ActiveMember implements AutoCloseable {
         return placement.current().map(PlacementLoop::failures).orElse(Map.of());
     }
 
+    private void sampleReach() {
+        int self = membership.self().broker();
+        Set<Integer> connected = membership.streams().connected();
+        IntPredicate isConnected = broker -> broker == self || connected.contains(broker);
+        // The reports show a new leader up to two seconds late, because their query waits for a silent broker.
+        IntPredicate hasNewLeader =
+                shard -> Optional.ofNullable(membership.leaders().leader(shard))
+                        .filter(leader -> isConnected.test(leader.broker()) && reports.precedes(shard, leader.term()))
+                        .isPresent();
+        isolation.observe(
+                nanos.getAsLong(),
+                new Isolation.Sample(
+                        view.image().shards().values(),
+                        follower.isCurrent(),
+                        own.shards().ids().stream().anyMatch(own::leads),
+                        hasNewLeader.or(reports::isLed),
+                        isConnected,
+                        membership.silentBrokers()::isSilent));
+        calls.isolated(isolation.declinesLeadership());
+    }
+
+    public Reach reach() {
+        return isolation.reach(follower.isCurrent());
+    }
+
     private ClusterImage replicaImage() {
         MetadataReplica replica = own.metadata();
         return replica == null ? ClusterImage.EMPTY : replica.image();
@@ -196,6 +225,9 @@ public final class ActiveMember implements AutoCloseable {
         tasks.every("metadata-outage", INTERVAL, outage::check);
         tasks.every("disk-samples", DISK_INTERVAL, this::sampleDisk);
         tasks.every("slow-disk-transfers", DISK_INTERVAL, balance::leaveSlowDisk);
+        tasks.every("reach-samples", REACH_INTERVAL, this::sampleReach);
+        tasks.every("isolation-transfers", REACH_INTERVAL, () -> balance.leaveIsolated(isolation));
+        tasks.every("serving", INTERVAL, this::isServing);
         tasks.every("placement", INTERVAL, placement.task(PlacementLoop::look));
         tasks.every("metadata-checkpoints", INTERVAL, this::checkpointMetadata);
         tasks.every("membership", INTERVAL, this::checkMembership);
@@ -325,17 +357,28 @@ public final class ActiveMember implements AutoCloseable {
 
     /** Returns why this broker is not ready; empty: it is ready. */
     public List<String> reasons() {
-        return reasons(shard -> false);
+        return reasons(shard -> false, shard -> false);
     }
 
     /**
-     * Whether this broker is ready, apart from shards that no broker leads. A broker that is cut off has no available
-     * shard, and one that has restarted has not caught up, so neither counts as serving.
+     * Whether this broker is ready, apart from shards that no broker leads and from what {@link Serving} allows. A broker
+     * that is cut off has no available shard, and one that has restarted has not caught up, so neither serves.
      */
     public boolean isServing() {
         boolean hasAvailableShard =
                 own.shards().ids().stream().anyMatch(shard -> isReady(shard) && reports.isLed(shard));
-        return reasons(shard -> hasAvailableShard && !reports.isLed(shard)).isEmpty();
+        int self = membership.self().broker();
+        Set<Integer> assigned = view.image().shards().values().stream()
+                .filter(shard -> !isCreating(shard) && shard.replicas().contains(self))
+                .map(ShardEntry::id)
+                .collect(Collectors.toSet());
+        return serving.update(
+                nanos.getAsLong(),
+                assigned,
+                shard -> catchUp.isDone(shard) && !reports.isOutOfSync(shard, self),
+                (isArriving, mayLackLeaders) -> reasons(
+                                shard -> mayLackLeaders || (hasAvailableShard && !reports.isLed(shard)), isArriving)
+                        .isEmpty());
     }
 
     /** Returns the brokers that are not completely drained, or none if that is unknown. */
@@ -343,7 +386,7 @@ public final class ActiveMember implements AutoCloseable {
         return isCurrent() ? reports.neededBrokers(view.image()) : List.of();
     }
 
-    private List<String> reasons(IntPredicate mayLackLeader) {
+    private List<String> reasons(IntPredicate mayLackLeader, IntPredicate isArriving) {
         List<String> reasons = new ArrayList<>();
         if (!isRegistered()) {
             reasons.add("the broker is not registered yet");
@@ -360,7 +403,7 @@ public final class ActiveMember implements AutoCloseable {
             ShardEntry entry = image.shards().get(shard);
             boolean isLeaving = entry != null
                     && !entry.replicas().contains(membership.self().broker());
-            if (ShardChanges.wasRemoved(image, shard) || isCreating(entry) || isLeaving) {
+            if (ShardChanges.wasRemoved(image, shard) || isCreating(entry) || isLeaving || isArriving.test(shard)) {
                 continue; // no client needs it
             }
             if (mayLackLeader.test(shard) && catchUp.isDone(shard)) {
@@ -376,6 +419,7 @@ public final class ActiveMember implements AutoCloseable {
         }
         for (ShardEntry shard : image.shards().values()) {
             if (!isCreating(shard)
+                    && !isArriving.test(shard.id())
                     && shard.replicas().contains(membership.self().broker())
                     && !own.shards().ids().contains(shard.id())) {
                 reasons.add("shard/" + shard.id() + " is assigned to this broker, but its replica does not exist yet");

@@ -96,8 +96,10 @@ final class Isolation {
                 .collect(Collectors.toSet());
     }
 
-    Reach reach() {
-        return reach;
+    /** @param isCurrent now, so that a broker that has just become ready does not refuse clients until the next sample */
+    Reach reach(boolean isCurrent) {
+        Reach sampled = reach;
+        return isCurrent ? new Reach(false, sampled.unreachableShards(), false) : sampled;
     }
 
     /** Returns whether another broker should lead, because coordinators need the leaders of all shards. */

@@ -31,6 +31,12 @@ final class LeaderReports {
         return latest.containsKey(shard);
     }
 
+    /** Whether no leader of this term or a later one has responded yet. */
+    boolean precedes(int shard, long term) {
+        ReplicaState last = byShard.get(shard);
+        return last == null || last.term() < term;
+    }
+
     /**
      * Returns the brokers that have or may get a replica, in order, or none while a shard has no leader or changes its
      * members. The metadata alone does not suffice, because a replica remains a member until its move is complete.

@@ -62,6 +62,7 @@ final class MemberCalls implements LocalMember {
     private final BooleanSupplier isCurrent;
     private final LongSupplier nanos;
     private volatile boolean isLeaving;
+    private volatile boolean isIsolated;
     private volatile @Nullable Long servingSince;
 
     /**
@@ -231,6 +232,11 @@ final class MemberCalls implements LocalMember {
         return isLeaving;
     }
 
+    /** Records whether this broker declines leadership because of the network. */
+    void isolated(boolean isIsolated) {
+        this.isIsolated = isIsolated;
+    }
+
     /** Returns this broker's status. Faults: STOPPING, so that other brokers transfer no leadership to it. */
     private BrokerStatus status() {
         if (isLeaving) {
@@ -243,7 +249,7 @@ final class MemberCalls implements LocalMember {
                 book.whereabouts(),
                 Build.OWN,
                 own.certificateBeginMillis().getAsLong(),
-                isStarting() || own.disk().declinesLeadership() || !isCurrent.getAsBoolean(),
+                isStarting() || isIsolated || own.disk().declinesLeadership() || !isCurrent.getAsBoolean(),
                 OptionalLong.of(own.disk().recentStallMillis()));
     }
 }

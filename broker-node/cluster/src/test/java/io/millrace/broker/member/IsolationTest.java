@@ -34,7 +34,7 @@ class IsolationTest {
         isolation.observe(now, sample);
         now += time.toNanos();
         isolation.observe(now, sample);
-        return isolation.reach();
+        return isolation.reach(false);
     }
 
     @Test

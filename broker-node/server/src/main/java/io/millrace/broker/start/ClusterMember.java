@@ -26,6 +26,7 @@ import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.ops.Reach;
 import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.placement.LeaderRacks;
 import io.millrace.broker.repair.OtherReplicas;
@@ -295,6 +296,11 @@ final class ClusterMember implements ClusterRole {
         @Override
         public boolean isServing() {
             return member.isServing();
+        }
+
+        @Override
+        public Reach reach() {
+            return member.reach();
         }
 
         @Override

@@ -13,6 +13,7 @@ import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.ops.Reach;
 import io.millrace.broker.repair.OtherReplicas;
 import io.millrace.broker.verify.ReplicaCheck;
 import io.millrace.broker.verify.Verification;
@@ -87,9 +88,13 @@ public sealed interface ClusterRole permits Standalone, ClusterMember {
         /** Returns why the broker is not ready, apart from quarantined shards. */
         List<String> unreadyReasons();
 
-        /** Whether the only such reasons are shards that no broker leads, while another shard is available here. */
+        /** Whether the only such reasons are moves, or shards that no broker leads while another one is available here. */
         default boolean isServing() {
             return unreadyReasons().isEmpty();
+        }
+
+        default Reach reach() {
+            return Reach.FULL;
         }
 
         /** Returns the members of the cluster that are not completely drained, or none if that is unknown. */

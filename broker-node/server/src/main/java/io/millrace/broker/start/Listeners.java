@@ -25,7 +25,6 @@ import io.millrace.broker.metrics.Sampler;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.ops.BuildVersion;
 import io.millrace.broker.ops.History;
-import io.millrace.broker.ops.Reach;
 import io.millrace.broker.ops.Readiness;
 import io.millrace.broker.ops.StopCheck;
 import io.millrace.broker.periodic.PeriodicTasks;
@@ -187,7 +186,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
             Host host, CoreParts built, ClusterRole.Active active, DeclaredResources declared, boolean isEmbedded) {
         return new FrontEndContext(
                 active.health(),
-                () -> Reach.FULL,
+                active::reach,
                 built.router(),
                 active.forwarding(),
                 host.metrics(),
