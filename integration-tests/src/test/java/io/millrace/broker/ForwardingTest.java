@@ -182,7 +182,7 @@ final class ForwardingTest {
             assertThat(after.failures()).isEqualTo(before.failures());
         }
         appendsOnConditions(cluster.broker(2));
-        transforms(cluster, cluster.broker(3));
+        transforms(cluster.broker(3));
     }
 
     @Test
@@ -368,13 +368,12 @@ final class ForwardingTest {
     }
 
     /** Records of each partition of a topic beside it, with the position of a group: as one, at whoever leads both. */
-    private static void transforms(TestCluster cluster, TestBroker broker) {
+    private static void transforms(TestBroker broker) {
         broker.admin()
                 .createTopic(CreateTopicRequest.newBuilder()
                         .setName("copies")
                         .setBeside("t")
                         .build());
-        cluster.awaitMetadata();
         PositionServiceGrpc.PositionServiceBlockingStub positions =
                 PositionServiceGrpc.newBlockingStub(broker.forwardingChannel()).withDeadlineAfter(60, TimeUnit.SECONDS);
         ProduceServiceGrpc.ProduceServiceBlockingStub writes =

@@ -561,11 +561,14 @@ public final class ForkedCluster implements AutoCloseable {
     }
 
     /**
-     * Creates a topic, and waits until no running broker denies that it exists. A creation waits only 300 ms for the
-     * other brokers, and clients do not retry after such a denial.
+     * Creates a topic. An earlier release waits only 300 ms for the other brokers, so with one of those this also waits
+     * until no running broker denies that the topic exists.
      */
     public void createTopic(NewTopic topic) {
         createTopicAtAnyBroker(topic);
+        if (builds.isEmpty()) {
+            return;
+        }
         for (int id : ids()) {
             if (process(id).isReady() && !paused.contains(id)) {
                 try (MillraceClient direct =
@@ -588,7 +591,7 @@ public final class ForkedCluster implements AutoCloseable {
         }
     }
 
-    /** Repeats the request after a failure, until the topic exists. Other brokers may not know it yet. */
+    /** Repeats the request after a failure, until the topic exists. */
     public void createTopicAtAnyBroker(NewTopic topic) {
         long deadline = System.nanoTime() + HEALTHY_DEADLINE.toNanos();
         while (true) {
