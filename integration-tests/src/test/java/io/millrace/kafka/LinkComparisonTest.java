@@ -137,6 +137,26 @@ class LinkComparisonTest {
     }
 
     @Test
+    void aTrialRunBlocksThePromotionUntilItsOffsetIsReset() throws Exception {
+        createReadOnly("tried", 10);
+        commit(west, "trial", "tried", 1);
+        mirrors.create(NewLink.of("tried", "west").topics("tried").groups("trial"));
+        awaitGroup(mirrors, "tried", "trial", State.EQUAL, 1);
+        commit(east, "trial", "tried", 10);
+        awaitGroup(mirrors, "tried", "trial", State.MOVED, 10);
+        mirrors.pause("tried"); // The next worker must know where the group was.
+        commit(west, "trial", "tried", 2);
+        mirrors.resume("tried");
+
+        soon().untilAsserted(() -> assertThat(mirrors.promoteAll("tried").blockers())
+                .singleElement()
+                .asString()
+                .contains("group trial has consumed at both sides", "--accept-differences"));
+        commit(east, "trial", "tried", 2);
+        assertThat(promote(mirrors, "tried", OnDifference.BLOCK).warnings()).noneMatch(one -> one.contains("trial"));
+    }
+
+    @Test
     void whatTheUserMayNotReadIsNamed() throws Exception {
         createReadOnly("open", 1);
         createReadOnly("hidden", 1);

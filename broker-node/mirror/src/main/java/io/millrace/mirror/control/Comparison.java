@@ -38,6 +38,10 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
     /** Maximum number of groups in one response. */
     static final int MAX_GROUPS = 2_000;
 
+    /** The detail of a group that has moved, unless it has also consumed at the source while the link was not watching. */
+    static final String UNWATCHED =
+            "has continued here, but the link has not seen whether it had stopped at the source by then";
+
     private static final String RECOPY =
             " Reset its offsets here, or delete the group here so that the link copies it again";
     private static final String SET_START = " Set one with kafka-share-groups.sh --reset-offsets";
@@ -245,7 +249,8 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
             return Sets.union(there().keySet(), here().keySet()).stream()
                     .sorted()
                     .map(number -> partition(new PartitionId(created.id(), number), stale.contains(number)))
-                    .max(Comparator.comparing(Finding::state))
+                    .max(Comparator.comparing(Finding::state)
+                            .thenComparing(one -> one.detail().equals(UNWATCHED)))
                     .orElse(Finding.EQUAL);
         }
 
@@ -312,12 +317,30 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
                 return uncopied();
             }
             if (ahead > 0 && ours.getOrigin() == Origin.CONSUMED) {
-                return new Finding(State.MOVED, "has continued here");
+                return continued(id, theirs, ours, log);
             }
             return new Finding(
                     State.DIFFERENT,
                     at(id, ours) + " and at " + theirs + " at the source, so it would "
                             + (ahead > 0 ? "skip" : "repeat") + " records." + RECOPY);
+        }
+
+        /** A group that is ahead here has moved only if it has not continued at the source too. */
+        private Finding continued(PartitionId id, long theirs, Offset ours, MirrorPartitionOffsets log) {
+            Departures.Mark mark = sides.departures().get(name, id);
+            // Retention raises the offset of an idle share group, and Kafka reports a lower one again when records
+            // arrive.
+            long change = mark == null
+                    ? 0
+                    : Math.max(theirs, log.getLogStart()) - Math.max(mark.sourceOffset(), log.getLogStart());
+            if (change > 0 || (change < 0 && !group().isShare())) {
+                return new Finding(
+                        State.DIFFERENT,
+                        "has consumed at both sides. It " + at(id, ours) + ", and has since committed " + theirs
+                                + " at the source. If it ran here as a trial, it would skip records." + RECOPY);
+            }
+            boolean isWatched = mark != null && mark.kind() == Departures.Kind.WATCHED;
+            return new Finding(State.MOVED, isWatched ? "has continued here" : UNWATCHED);
         }
 
         /** A source counts the finished records of a share group, but does not name them. Millrace also counts transaction markers. */

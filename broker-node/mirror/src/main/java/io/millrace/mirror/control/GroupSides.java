@@ -27,10 +27,11 @@ record GroupSides(
         SortedMap<String, SourceGroup> source,
         Answers<String, Map<String, String>> settings,
         TargetGroups target,
+        Departures departures,
         Map<String, Fault> faults) {
 
     GroupSides afterCopy(TargetGroups next, Map<String, Fault> nextFaults) {
-        return new GroupSides(source, settings, next, Map.copyOf(nextFaults));
+        return new GroupSides(source, settings, next, departures, Map.copyOf(nextFaults));
     }
 
     SourceGroup there(String name) {

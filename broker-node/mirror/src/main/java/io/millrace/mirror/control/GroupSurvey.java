@@ -33,6 +33,7 @@ final class GroupSurvey {
 
     private Map<String, SourceGroup> last = Map.of();
     private Answers<String, Map<String, String>> settings = Answers.none();
+    private volatile Departures departures;
 
     enum Scope {
         /** Offsets and members. */
@@ -43,16 +44,22 @@ final class GroupSurvey {
         FINAL
     }
 
-    GroupSurvey(TargetReads target, LinkEntry link, MirrorSource source) {
+    GroupSurvey(TargetReads target, LinkEntry link, MirrorSource source, Departures departures) {
         this.target = target;
         this.link = link;
         this.source = source;
+        this.departures = departures;
+    }
+
+    /** Returns what the reads have shown so far. Any thread may call it. */
+    Departures departures() {
+        return departures;
     }
 
     /** Reads the groups with their offsets in all mirrors of the link, because any of them can show that a group has moved. */
     GroupSides read(LinkPlan plan, SourceEnds ends, Scope scope) {
         if (link.groups().isEmpty()) {
-            return new GroupSides(Collections.emptySortedMap(), settings, TargetGroups.NONE, Map.of());
+            return new GroupSides(Collections.emptySortedMap(), settings, TargetGroups.NONE, Departures.NONE, Map.of());
         }
         TargetGroups here = readTarget(plan, scope);
         Map<String, GroupKind> listed = Maps.filterKeys(source.groups(), link::matchesGroup);
@@ -73,7 +80,9 @@ final class GroupSurvey {
         if (scope == Scope.ALL) {
             readSettings(listed.keySet());
         }
-        return new GroupSides(Collections.unmodifiableSortedMap(groups), settings, here, Map.of());
+        Departures next = departures.after(plan, groups, here);
+        departures = next;
+        return new GroupSides(Collections.unmodifiableSortedMap(groups), settings, here, next, Map.of());
     }
 
     private Answers<String, Map<SourcePartition, Committed>> shareOffsets(List<String> names, SourceEnds ends) {

@@ -58,7 +58,8 @@ public record LinkPreview(LinkServices services, LinkEntry link) {
                     .withEnds(SourceEnds.NONE.with(bounds.values(), 0, 0));
             try {
                 view = view.withGroups(
-                        new GroupSurvey(services.target(), link, source).read(plan, view.ends(), GroupSurvey.Scope.ALL),
+                        new GroupSurvey(services.target(), link, source, Departures.NONE)
+                                .read(plan, view.ends(), GroupSurvey.Scope.ALL),
                         0);
             } catch (FaultException e) {
                 warnings.add(

@@ -47,6 +47,12 @@ record LinkWarnings(LinkPlan plan, LinkView view) {
                     "groups are not compared until all brokers of this cluster are upgraded. A group that has already been used here"
                             + " may skip or repeat records, so check its offsets");
         }
+        rows.stream()
+                .filter(row -> row.getDetail().equals(Comparison.UNWATCHED))
+                .forEach(
+                        row -> warnings.add(
+                                "topic " + row.getTopic() + ": " + Comparison.text(row)
+                                        + ". If it ran here as a trial, it skips records unless you reset its offsets here to those of the source"));
         plan.link().topics().forEach(pattern -> warnings.add(topicPattern(pattern)));
         GroupSides sides = view.groups();
         if (sides != null && !topics.isEmpty()) {

@@ -84,12 +84,13 @@ final class LinkWorker implements AutoCloseable {
 
     private long fullRoundNanos;
 
-    LinkWorker(LinkServices shared, LinkEntry link, MetadataTerm term, TaskScheduler scheduler) {
+    /** @param departures those that the link's previous worker has seen */
+    LinkWorker(LinkServices shared, LinkEntry link, MetadataTerm term, TaskScheduler scheduler, Departures departures) {
         this.services = shared.in(term);
         this.link = link;
         this.term = term;
         this.source = services.open(link.name(), link.source());
-        this.survey = new GroupSurvey(services.target(), link, source);
+        this.survey = new GroupSurvey(services.target(), link, source, departures);
         this.groups = new GroupCopy(services, link, term.number());
         this.queues = new QueueCopy(services.queues(), source, link.prefix());
         this.rounds = scheduler.newTasks();

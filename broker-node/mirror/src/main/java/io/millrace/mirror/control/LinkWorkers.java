@@ -34,16 +34,19 @@ final class LinkWorkers implements Controller {
     @CanIgnoreReturnValue
     synchronized Map<String, LinkWorker> refresh() {
         Map<String, LinkEntry> links = term.isCurrent() ? services.image().links() : Map.of();
+        Map<String, Departures> departures = new HashMap<>();
         for (LinkWorker worker : List.copyOf(workers.values())) {
             if (!worker.link().equals(links.get(worker.link().name()))) {
                 workers.remove(worker.link().name());
                 worker.close();
+                departures.put(worker.link().name(), worker.survey().departures());
                 onClosed.accept(worker);
             }
         }
         for (LinkEntry link : links.values()) {
             if (!workers.containsKey(link.name())) {
-                LinkWorker worker = new LinkWorker(services, link, term, scheduler);
+                LinkWorker worker = new LinkWorker(
+                        services, link, term, scheduler, departures.getOrDefault(link.name(), Departures.NONE));
                 workers.put(link.name(), worker);
                 worker.start();
             }

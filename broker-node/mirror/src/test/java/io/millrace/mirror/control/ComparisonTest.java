@@ -3,6 +3,7 @@ package io.millrace.mirror.control;
 import static io.millrace.broker.metadata.image.ClusterImageTest.changed;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.base.Splitter;
 import com.google.common.collect.ImmutableTable;
 import com.google.protobuf.ByteString;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -56,8 +57,10 @@ final class ComparisonTest {
     private final Map<String, Fault> faults = new HashMap<>();
     private Map<String, Map<String, String>> configs = Map.of();
     private SourceTopic orders = Links.ORDERS;
+    private boolean hasLeader = true;
     private LinkEntry link = Links.LINK;
     private Coverage coverage = Coverage.COMPLETE;
+    private Departures departures = Departures.NONE;
 
     private static SourceGroup at(long offset) {
         return new SourceGroup(
@@ -74,11 +77,10 @@ final class ComparisonTest {
     }
 
     private GroupSides sides() {
-        return new GroupSides(
-                there,
-                new Answers<>(configs, Map.of()),
-                TargetGroups.of(List.of(group.build()), List.of(log.build()), coverage),
-                faults);
+        TargetGroups target =
+                TargetGroups.of(List.of(group.build()), hasLeader ? List.of(log.build()) : List.of(), coverage);
+        departures = departures.after(plan(), there, target);
+        return new GroupSides(there, new Answers<>(configs, Map.of()), target, departures, faults);
     }
 
     private List<MirrorComparison> rows(String topic) {
@@ -117,6 +119,44 @@ final class ComparisonTest {
         there.put(GROUP, at(source));
         here.setOffset(target).setOrigin(origin);
         assertState(state, detail);
+    }
+
+    /** Each step is one read of both sides: the offsets at the source and here. A question mark is a side that fails. */
+    @ParameterizedTest
+    @CsvSource({
+        "40/40 40/90, MOVED, false",
+        "40/40 40/90 50/90, DIFFERENT, false",
+        "40/40 40/45 50/45 50/90, DIFFERENT, false",
+        "40/40 40/90 30/90, DIFFERENT, false",
+        "40/40 40/90 ?/90 40/? 50/90, DIFFERENT, false",
+        "40/40 ?/90 40/? 40/90, MOVED, false",
+        "40/40 40/90 50/90 50/50 50/70, MOVED, false",
+        "40/40 50/90, MOVED, true",
+        "40/40 50/? 50/90, MOVED, true",
+        "40/90 40/95, MOVED, true",
+        "40/90 50/90, DIFFERENT, false",
+        "-1/90 50/90, DIFFERENT, false"
+    })
+    void aGroupHasMovedOnlyIfItHasStoppedAtTheSource(String steps, State state, boolean isWarned) {
+        here.setOrigin(Origin.CONSUMED);
+        for (String step : Splitter.on(' ').split(steps)) {
+            List<String> offsets = Splitter.on('/').splitToList(step);
+            there.put(
+                    GROUP,
+                    switch (offsets.get(0)) {
+                        case "?" -> new SourceGroup(false, false, null, Set.of(), null, "no response");
+                        case "-1" -> new SourceGroup(false, false, ImmutableTable.of(), Set.of(), Set.of(), "");
+                        default -> at(Long.parseLong(offsets.get(0)));
+                    });
+            hasLeader = !offsets.get(1).equals("?");
+            coverage = hasLeader ? Coverage.COMPLETE : Coverage.PARTIAL;
+            here.setOffset(hasLeader ? Long.parseLong(offsets.get(1)) : 0);
+            var unused = sides();
+        }
+        assertState(state, state == State.MOVED ? "continued here" : "both sides");
+        assertThat(describe(new SourceSettings(Map.of(), Map.of())).getWarningsList().stream()
+                        .anyMatch(one -> one.contains("group billing")))
+                .isEqualTo(isWarned);
     }
 
     @Test
