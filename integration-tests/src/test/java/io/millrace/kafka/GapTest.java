@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.millrace.broker.access.Caller;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.internal.v1.LinkQuery;
 import io.millrace.kafka.api.message.LinkFields;
+import io.millrace.record.BatchFilter;
+import io.millrace.replication.shard.StoredBatches;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.AdminServiceGrpc;
 import io.millrace.v1.EraseRecordsRequest;
@@ -19,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -34,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The last records of a partition are gone, but not their offsets. */
+/** Records of a partition are gone, but not their offsets. */
 @Timeout(120)
 @FullStage
 class GapTest {
@@ -78,8 +83,62 @@ class GapTest {
             }
             erase(broker, 2);
             assertThat(fetch(broker, 4, 2)).containsExactly("1 to 1, a record", "2 to 2, empty");
+            assertThat(fetch(broker, 10, 2)).containsExactly("1 to 1, a record", "2 to 2, empty");
             assertThat(fetch(broker, 11, 2)).containsExactly("2 to 2, empty");
+            empty(broker, 1);
+            assertThat(fetch(broker, 10, 1)).containsExactly("0 to 0, a record", "1 to 2, empty");
+            assertThat(fetch(broker, 10, 2)).containsExactly("0 to 0, a record", "2 to 2, empty");
+            erase(broker, 0);
+            assertThat(fetch(broker, 10, 0)).as("no record is left").isEmpty();
+            assertThat(fetch(broker, 10, 0, "sessionEpoch: 0"))
+                    .as("in a session")
+                    .containsExactly("1 to 1, empty");
         }
+    }
+
+    @Test
+    void anOldClientGetsTheRecordsAfterEmptyBatches(@Shared TestBroker shared) throws Exception {
+        KafkaBroker broker = new KafkaBroker(shared);
+        try (KafkaProducer<String, String> producer =
+                new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer())) {
+            for (String value : List.of("a", "gone", "gone", "b", "gone", "gone", "v".repeat(100_000))) {
+                send(producer, value);
+            }
+        }
+        for (int offset : List.of(1, 2, 4, 5)) {
+            empty(broker, offset);
+        }
+        assertThat(fetch(broker, 11, 4)).containsExactly("4 to 4, empty", "5 to 5, empty");
+        assertThat(fetch(broker, 10, 0)).containsExactly("0 to 0, a record", "3 to 3, a record");
+        assertThat(fetch(broker, 10, 4)).containsExactly("6 to 6, a record");
+        assertThat(fetch(broker, 5, 1, "maxBytes: 1")).containsExactly("3 to 3, a record");
+    }
+
+    @Test
+    void aClientThatIgnoresAStoredGapWaitsForRecords(@Shared TestBroker shared) throws Exception {
+        KafkaBroker broker = new KafkaBroker(shared);
+        try (KafkaProducer<String, String> producer =
+                        new KafkaProducer<>(broker.clientConfig(), new StringSerializer(), new StringSerializer());
+                Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+            send(producer, "kept");
+            send(producer, "gone");
+            empty(broker, 1);
+            String waiting = "minBytes: 1, maxWaitMs: 50";
+            assertThat(fetch(socket, 10, 1, waiting)).containsExactly("0 to 0, a record", "1 to 1, empty");
+            assertThat(fetch(socket, 10, 1, waiting)).isEmpty();
+            send(producer, "next");
+            assertThat(fetch(socket, 10, 1, waiting)).containsExactly("2 to 2, a record");
+        }
+    }
+
+    /** Replaces a batch by one without records, as a compaction does between batches that it keeps. */
+    private static void empty(KafkaBroker broker, long offset) {
+        Place place = broker.core().partitions().place(Caller.BROKER, null, PARTITION.topic(), 0);
+        StoredBatches batches = place.shard().batches();
+        StoredBatches.Stored stored = Objects.requireNonNull(batches.next(place.id(), offset, offset + 1));
+        var gap = new StoredBatches.Remainder(
+                offset, offset, 1, 0, BatchFilter.gap(offset, offset, stored.leaderEpoch()));
+        assertThat(batches.replace(place.id(), List.of(stored.row()), gap)).isTrue();
     }
 
     @Test
@@ -114,7 +173,7 @@ class GapTest {
             send(producer, "erased");
             erase(broker, 1);
             TransactionClients.begin(open, "t", "open");
-            assertThat(fetch(broker, 4, 1)).containsExactly("1 to 1, empty");
+            assertThat(fetch(broker, 4, 1)).containsExactly("0 to 0, a record", "1 to 1, empty");
         }
     }
 
@@ -154,22 +213,33 @@ class GapTest {
                 .partitionLeaderEpoch();
     }
 
-    /** Returns a description of each fetched batch. */
     private static List<String> fetch(KafkaBroker broker, int version, long offset) throws Exception {
+        return fetch(broker, version, offset, "minBytes: 0");
+    }
+
+    private static List<String> fetch(KafkaBroker broker, int version, long offset, String fields) throws Exception {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
+            return fetch(socket, version, offset, fields);
+        }
+    }
+
+    /** Returns a description of each fetched batch. */
+    private static List<String> fetch(Socket socket, int version, long offset, String fields) throws Exception {
         ApiMessage request = Requests.request(
                 ApiKeys.FETCH.id,
-                "{isolationLevel: 1, topics: [{topic: 't', partitions: [{fetchOffset: " + offset
+                "{" + fields + ", isolationLevel: 1, topics: [{topic: 't', partitions: [{fetchOffset: " + offset
                         + ", partitionMaxBytes: 9000}]}]}");
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), broker.port())) {
-            FetchResponseData response =
-                    (FetchResponseData) Requests.ask(socket, ApiKeys.FETCH.id, (short) version, request);
-            List<String> batches = new ArrayList<>();
-            ((MemoryRecords) response.responses().get(0).partitions().get(0).records())
-                    .batches()
-                    .forEach(batch -> batches.add(batch.baseOffset() + " to " + batch.lastOffset()
-                            + (batch.iterator().hasNext() ? ", a record" : ", empty")));
-            return batches;
-        }
+        FetchResponseData response =
+                (FetchResponseData) Requests.ask(socket, ApiKeys.FETCH.id, (short) version, request);
+        FetchResponseData.PartitionData partition =
+                response.responses().get(0).partitions().get(0);
+        assertThat(partition.errorCode()).isZero();
+        List<String> batches = new ArrayList<>();
+        ((MemoryRecords) partition.records())
+                .batches()
+                .forEach(batch -> batches.add(batch.baseOffset() + " to " + batch.lastOffset()
+                        + (batch.iterator().hasNext() ? ", a record" : ", empty")));
+        return batches;
     }
 
     private static void send(KafkaProducer<String, String> producer, String value) throws Exception {

@@ -173,7 +173,12 @@ public final class ExtentRows {
 
     /** Returns the partition's extent with the highest offsets, or null. */
     public static @Nullable ExtentRow last(Rows rows, int partition) {
-        Row row = rows.floor(Family.EXTENTS, ExtentRow.key(partition, 0), ExtentRow.key(partition, Long.MAX_VALUE));
+        return last(rows, partition, Long.MAX_VALUE);
+    }
+
+    /** Returns the last extent that begins at or below an offset, or null. */
+    public static @Nullable ExtentRow last(Rows rows, int partition, long offset) {
+        Row row = rows.floor(Family.EXTENTS, ExtentRow.key(partition, 0), ExtentRow.key(partition, offset));
         return row == null ? null : ExtentRow.of(row);
     }
 

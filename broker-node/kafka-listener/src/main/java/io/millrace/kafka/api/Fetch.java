@@ -13,6 +13,7 @@ import io.millrace.kafka.api.FetchResponses.Wanted;
 import io.millrace.kafka.api.call.Call;
 import io.millrace.kafka.api.call.ConnectionFetches;
 import io.millrace.kafka.api.message.LinkFields;
+import io.millrace.kafka.batch.EmptyBatches;
 import io.millrace.kafka.batch.KafkaRecords;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.link.LinkReads;
@@ -24,7 +25,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -41,6 +41,11 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
     private static final int SESSIONLESS_EPOCH = -1;
 
     private static final int FIRST_VERSION_WITH_TOPIC_IDS = 13;
+
+    /** Builds the response from the result of a read. */
+    private interface Responder {
+        CompletableFuture<FetchResponseData> apply(FetchResult result);
+    }
 
     @Override
     public CompletableFuture<FetchResponseData> answer(FetchRequestData request, Call call) {
@@ -116,9 +121,17 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
         }
         PendingFetch fetch = opens ? client.open(call.caller(), query) : client.full(call.caller(), query);
         int sessionId = opens ? call.fetches().sessionId() : ConnectionFetches.NO_SESSION;
-        FetchResponses responses = new FetchResponses(core, call, query, isForLink);
+        // The clients that use sessions accept batches without records.
+        boolean needsRecords = !isForLink
+                && call.version() <= EmptyBatches.LAST_VERSION_THAT_NEEDS_A_RECORD
+                && request.sessionEpoch() == SESSIONLESS_EPOCH;
+        FetchResponses responses = new FetchResponses(core, call, query, isForLink, needsRecords);
         // A throttled response has no session, so the client repeats its full request.
-        return run(call, fetch, query, result -> responses.full(all, result).setSessionId(sessionId));
+        return run(
+                call,
+                fetch,
+                query,
+                result -> responses.full(all, result).thenApply(response -> response.setSessionId(sessionId)));
     }
 
     private CompletableFuture<FetchResponseData> answerIncremental(FetchRequestData request, Call call) {
@@ -144,7 +157,8 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
         }
         core.core().fetches().stats().countIncrementalKafka();
         int sessionId = call.fetches().sessionId();
-        return run(call, fetch, query, new FetchResponses(core, call, query, false)::incremental)
+        FetchResponses responses = new FetchResponses(core, call, query, false, false);
+        return run(call, fetch, query, result -> CompletableFuture.completedFuture(responses.incremental(result)))
                 .thenApply(response -> response.setSessionId(sessionId));
     }
 
@@ -161,7 +175,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
     }
 
     private CompletableFuture<FetchResponseData> run(
-            Call call, PendingFetch fetch, FetchQuery query, Function<FetchResult, FetchResponseData> respond) {
+            Call call, PendingFetch fetch, FetchQuery query, Responder respond) {
         long deadlineNanos = core.nanos().getAsLong() + query.waitNanos();
         CompletableFuture<Void> readable = new CompletableFuture<>();
         fetch.start(() -> readable.complete(null));
@@ -171,11 +185,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
 
     /** Reads when the quota allows it. At the deadline the response has no partitions, as that of a throttling Kafka broker. */
     private CompletableFuture<FetchResponseData> readInTurn(
-            Call call,
-            PendingFetch fetch,
-            int maxBytes,
-            long deadlineNanos,
-            Function<FetchResult, FetchResponseData> respond) {
+            Call call, PendingFetch fetch, int maxBytes, long deadlineNanos, Responder respond) {
         Throttle throttle = call.throttles().reads();
         long bytes = throttle.isLimited() ? fetch.availableBytes() : 0;
         if (throttle.tryAcquire(bytes)) {
@@ -222,8 +232,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
     }
 
     /** Reads as much as memory allows now. Only a first batch that is larger than that has to wait for memory. */
-    private CompletableFuture<FetchResponseData> read(
-            Call call, PendingFetch fetch, int maxBytes, Function<FetchResult, FetchResponseData> respond) {
+    private CompletableFuture<FetchResponseData> read(Call call, PendingFetch fetch, int maxBytes, Responder respond) {
         CompletableFuture<Grant> granted = new CompletableFuture<>();
         var unused =
                 core.core().admission().admitUpTo(call.caller(), Lane.READ, maxBytes, Runnable::run, granted::complete);
@@ -231,10 +240,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
     }
 
     private CompletableFuture<FetchResponseData> read(
-            Call call,
-            PendingFetch fetch,
-            CompletableFuture<Grant> granted,
-            Function<FetchResult, FetchResponseData> respond) {
+            Call call, PendingFetch fetch, CompletableFuture<Grant> granted, Responder respond) {
         // A grant that had to wait arrives on the thread that has released the memory, which has other work.
         Executor executor = granted.isDone() ? Runnable::run : core.reads();
         return granted.whenComplete((grant, failure) -> call.held().add(grant))
@@ -244,7 +250,7 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
                         executor)
                 .thenCompose(attempt -> {
                     if (attempt.response() != null) {
-                        return CompletableFuture.completedFuture(attempt.response());
+                        return attempt.response();
                     }
                     CompletableFuture<Grant> larger = new CompletableFuture<>();
                     var unused = core.core()
@@ -255,9 +261,9 @@ record Fetch(KafkaCore core) implements Api.Handler<FetchRequestData> {
     }
 
     /** The response, or else the memory that the first batch needs. */
-    private record Attempt(@Nullable FetchResponseData response, int neededBytes) {}
+    private record Attempt(@Nullable CompletableFuture<FetchResponseData> response, int neededBytes) {}
 
-    private static Attempt attempt(Grant grant, FetchResult result, Function<FetchResult, FetchResponseData> respond) {
+    private static Attempt attempt(Grant grant, FetchResult result, Responder respond) {
         if (result.neededBytes() > 0) {
             grant.close();
             return new Attempt(null, result.neededBytes());

@@ -13,15 +13,16 @@ import io.millrace.broker.quota.Throttle;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
+import io.millrace.kafka.batch.EmptyBatches;
 import io.millrace.kafka.batch.KafkaRecords;
-import io.millrace.kafka.batch.TrailingGap;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.link.LinkReads;
 import io.millrace.replication.PartitionStatus;
-import io.millrace.replication.extent.BlockPendingException;
+import io.millrace.replication.ReadBatches;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
@@ -33,8 +34,9 @@ import org.jspecify.annotations.Nullable;
  * Builds the response to a Fetch request from the result of its read.
  *
  * @param isForLink the client is a link of another cluster, which stores the batches
+ * @param needsRecords the client may fail at {@linkplain EmptyBatches batches without records}
  */
-record FetchResponses(KafkaCore core, Call call, FetchQuery query, boolean isForLink) {
+record FetchResponses(KafkaCore core, Call call, FetchQuery query, boolean isForLink, boolean needsRecords) {
     /**
      * A partition of a full request.
      *
@@ -44,7 +46,7 @@ record FetchResponses(KafkaCore core, Call call, FetchQuery query, boolean isFor
     record Wanted(FetchQuery.Part part, long requestedOffset, short error) {}
 
     /**
-     * The memory of the batches that a response repeats in front of gaps. It is one grant, because small grants are
+     * The memory of the batches that a response adds in front of gaps or after them. It is one grant, because small grants are
      * released before the client has read them.
      */
     private static final class GapMemory {
@@ -71,7 +73,19 @@ record FetchResponses(KafkaCore core, Call call, FetchQuery query, boolean isFor
     }
 
     /** @param all in the order of the request, including those that were not read */
-    FetchResponseData full(List<Wanted> all, FetchResult result) {
+    CompletableFuture<FetchResponseData> full(List<Wanted> all, FetchResult result) {
+        // This thread may be an event loop, which must not read from the disk.
+        boolean readsOn = needsRecords
+                && result.answers().stream()
+                        .anyMatch(answer -> answer instanceof FetchAnswer.Records records
+                                && records.batches().hasRemaining()
+                                && !EmptyBatches.hasRecords(records.batches()));
+        return readsOn
+                ? KafkaCore.run(core.reads(), () -> build(all, result))
+                : CompletableFuture.completedFuture(build(all, result));
+    }
+
+    private FetchResponseData build(List<Wanted> all, FetchResult result) {
         GapMemory memory = new GapMemory(core.core().admission(), call, query.maxBytes() - result.bytes());
         FetchResponseData response = charged(result);
         int next = 0;
@@ -82,6 +96,9 @@ record FetchResponses(KafkaCore core, Call call, FetchQuery query, boolean isFor
                 continue;
             }
             FetchAnswer answer = result.answers().get(next++);
+            if (needsRecords && answer instanceof FetchAnswer.Records records) {
+                answer = withoutEmptyBatches(part, records, memory);
+            }
             if (!isForLink && answer instanceof FetchAnswer.Records records && isGap(part, records)) {
                 call.gaps()
                         .told(
@@ -94,6 +111,29 @@ record FetchResponses(KafkaCore core, Call call, FetchQuery query, boolean isFor
             add(response, part, partition(part, answer, memory));
         }
         return response;
+    }
+
+    /** If no batch is left, the partition is read further. The result is a gap if that finds no records either. */
+    private FetchAnswer withoutEmptyBatches(FetchQuery.Part part, FetchAnswer.Records records, GapMemory memory) {
+        if (records.batches().hasRemaining()) {
+            EmptyBatches.omit(records.batches());
+        }
+        if (!isGap(part, records) || isAtEnd(records)) {
+            return records;
+        }
+        try {
+            ReadBatches read = new EmptyBatches(place(part), memory::reserve)
+                    .recordsFrom(records.nextOffset(), Math.min(part.maxBytes(), query.maxBytes()), query.isolation());
+            call.throttles().reads().charge(read.batches().remaining());
+            return new FetchAnswer.Records(
+                    records.part(), read.status(), read.batches(), read.nextOffset(), read.aborted());
+        } catch (FaultException e) {
+            return new FetchAnswer.Failed(records.part(), e.fault(), records.status());
+        }
+    }
+
+    private boolean isAtEnd(FetchAnswer.Records records) {
+        return records.nextOffset() >= query.isolation().end(records.status());
     }
 
     FetchResponseData incremental(FetchResult result) {
@@ -226,15 +266,15 @@ record FetchResponses(KafkaCore core, Call call, FetchQuery query, boolean isFor
             return gapForLink(part, last);
         }
         int epoch = records.status().leaderEpoch();
-        if (call.version() > TrailingGap.LAST_VERSION_THAT_NEEDS_A_RECORD) {
+        if (!needsRecords) {
             return KafkaRecords.gap(part.offset(), last, epoch);
         }
         try {
-            return TrailingGap.afterLastBatch(place(part), part.offset(), last, epoch, memory::reserve);
+            return isAtEnd(records)
+                    ? new EmptyBatches(place(part), memory::reserve).trailingGap(part.offset(), last, epoch)
+                    : KafkaRecords.none();
         } catch (FaultException e) {
-            return BlockPendingException.of(e) != null
-                    ? KafkaRecords.none() // the client repeats its request
-                    : KafkaRecords.gap(part.offset(), last, epoch); // the last batch cannot be read
+            return KafkaRecords.none(); // The last batch cannot be read, and the client needs none of its records.
         }
     }
 

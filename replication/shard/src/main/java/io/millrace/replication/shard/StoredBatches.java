@@ -105,9 +105,14 @@ public record StoredBatches(
 
     /** Returns the last offset of the last stored batch; -1 if there is none from the log start on. */
     public long lastStoredOffset(PartitionId id) {
+        return lastStoredOffset(id, Long.MAX_VALUE);
+    }
+
+    /** Returns the highest offset below {@code end} that a stored batch covers; -1 if there is none from the log start on. */
+    public long lastStoredOffset(PartitionId id, long end) {
         return viewing(id, (view, partition) -> {
-            ExtentRow last = ExtentRows.last(view, partition.handle());
-            return last == null || last.lastOffset() < partition.logStart() ? -1 : last.lastOffset();
+            ExtentRow last = end <= partition.logStart() ? null : ExtentRows.last(view, partition.handle(), end - 1);
+            return last == null || last.lastOffset() < partition.logStart() ? -1 : Math.min(last.lastOffset(), end - 1);
         });
     }
 
