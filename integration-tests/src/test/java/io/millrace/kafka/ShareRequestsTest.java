@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.NewPartitions;
@@ -135,6 +136,29 @@ class ShareRequestsTest {
             assertThat(partition(next, request(group, 0, 0)).acquiredRecords())
                     .as("the partition that no session had")
                     .containsExactly(acquired(0, 2, 1));
+        }
+    }
+
+    @Test
+    void aSessionContinuesOnAnotherConnectionUntilItsOwnCloses() throws Exception {
+        try (var group = new ShareClients(broker.clientConfig(), 1);
+                var other = new GroupConnection(broker)) {
+            group.send(3);
+            group.reset(0, 0);
+            try (var own = new GroupConnection(broker)) {
+                assertThat(partition(own, request(group, 0, 0)).acquiredRecords())
+                        .containsExactly(acquired(0, 2, 1));
+                assertThat(partition(other, request(group, 1, 0, batch(0, 0, 1)))
+                                .acknowledgeErrorCode())
+                        .isZero();
+
+                // The acknowledgement is out of sequence until the fetch has arrived, and then ends its wait.
+                var waiting = CompletableFuture.supplyAsync(() -> error(own, request(group, 2, 0)));
+                await().until(() -> error(other, request(group, 3, 0, batch(1, 1, 1))) == Errors.NONE);
+                assertThat(waiting.get(20, TimeUnit.SECONDS)).isEqualTo(Errors.NONE);
+            }
+            await().until(() -> error(other, request(group, 99, 0)) == Errors.SHARE_SESSION_NOT_FOUND);
+            assertThat(partition(other, request(group, 0, 0)).acquiredRecords()).containsExactly(acquired(2, 2, 2));
         }
     }
 

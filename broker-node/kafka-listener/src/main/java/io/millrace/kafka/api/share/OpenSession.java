@@ -27,12 +27,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * A share session as the protocol has it: an epoch and a set of partitions. Each request checks the rights, the leaders
- * and the queues again. Owned by the connection's thread.
+ * and the queues again. Owned by the thread of the connection that opened it.
  */
 final class OpenSession {
     private static final int SESSION_BYTES = 1024;
@@ -45,9 +47,11 @@ final class OpenSession {
 
     private final KafkaCore core;
     private final ShareSession session;
+    private final Executor thread;
     private final GroupMemory memory;
     private final GroupMemory.Account account;
     private SessionPartitions partitions = SessionPartitions.NONE;
+    private CompletableFuture<?> lastRequest = CompletableFuture.completedFuture(null);
     private int nextEpoch;
     private int lockMillis;
     private boolean isClosed;
@@ -55,8 +59,28 @@ final class OpenSession {
     OpenSession(KafkaCore core, ShareSession.Context context) {
         this.core = core;
         this.session = new ShareSession(context);
+        this.thread = context.thread();
         this.memory = core.core().groups().classic().memory();
         this.account = memory.open();
+    }
+
+    /** Runs a request after the earlier ones, which may be of other connections. It ends a fetch's wait for records. */
+    CompletableFuture<ShareResponse> inTurn(Supplier<CompletableFuture<ShareResponse>> request) {
+        session.endWait();
+        CompletableFuture<ShareResponse> response = lastRequest.isDone()
+                ? request.get()
+                : lastRequest.handle((result, failure) -> request).thenComposeAsync(Supplier::get, thread);
+        lastRequest = response.handle((result, failure) -> true); // The response's records must not stay in memory.
+        return response;
+    }
+
+    /** Whether no request has been accepted yet. */
+    boolean isNew() {
+        return nextEpoch == 0;
+    }
+
+    boolean isClosed() {
+        return isClosed;
     }
 
     boolean accepts(int epoch) {
@@ -78,9 +102,7 @@ final class OpenSession {
                                 + " partitions. Subscribe to fewer topics.");
             }
             memory.admit(
-                    call.login(),
-                    (nextEpoch == 0 ? SESSION_BYTES : 0) + next.heapBytes() - partitions.heapBytes(),
-                    resource);
+                    call.login(), (isNew() ? SESSION_BYTES : 0) + next.heapBytes() - partitions.heapBytes(), resource);
             partitions = next;
         }
         nextEpoch = request.epoch() == Integer.MAX_VALUE ? 1 : request.epoch() + 1;
@@ -108,8 +130,7 @@ final class OpenSession {
             result = session.exchange(sources, acknowledgements, fetch.maxRecords(), fetch.maxBytes());
             limitWait(
                     result,
-                    unreadable.isEmpty() ? fetch.maxWaitMillis() : Math.min(fetch.maxWaitMillis(), ERROR_WAIT_MILLIS),
-                    call);
+                    unreadable.isEmpty() ? fetch.maxWaitMillis() : Math.min(fetch.maxWaitMillis(), ERROR_WAIT_MILLIS));
         }
         return result.thenApply(done -> {
             account();
@@ -131,13 +152,13 @@ final class OpenSession {
         });
     }
 
-    private void limitWait(CompletableFuture<?> result, long millis, Call call) {
+    private void limitWait(CompletableFuture<?> result, long millis) {
         Runnable end = () -> {
             if (!result.isDone()) {
                 session.endWait();
             }
         };
-        Future<?> timer = core.timers().schedule(() -> call.loop().execute(end), millis, TimeUnit.MILLISECONDS);
+        Future<?> timer = core.timers().schedule(() -> thread.execute(end), millis, TimeUnit.MILLISECONDS);
         var unused = result.whenComplete((done, failure) -> timer.cancel(false));
     }
 
