@@ -46,23 +46,19 @@ final class RightsTest {
     private static final List<Integer> REFUSALS = List.of(29, 30, 31, 53, 100);
 
     /** APIs that every user may call, or that need no login. Their responses contain only what the user may see. */
-    private static final Map<Integer, String> OPEN = Map.of(
-            17,
-            "{mechanism: 'PLAIN'}",
-            18,
-            "{}",
-            22,
-            "{transactionTimeoutMs: 1000}",
-            16,
-            "{}",
-            35,
-            "{}",
-            36,
-            "{}",
-            60,
-            "{}",
-            66,
-            "{}");
+    private static final Map<Integer, String> OPEN = Map.ofEntries(
+            Map.entry(17, "{mechanism: 'PLAIN'}"),
+            Map.entry(22, "{transactionTimeoutMs: 1000}"),
+            Map.entry(16, "{}"),
+            Map.entry(18, "{}"),
+            Map.entry(35, "{}"),
+            Map.entry(36, "{}"),
+            Map.entry(38, "{}"),
+            Map.entry(39, "{}"),
+            Map.entry(40, "{}"),
+            Map.entry(41, "{}"),
+            Map.entry(60, "{}"),
+            Map.entry(66, "{}"));
 
     /** Requests for the resource NAME. */
     private static final Map<Integer, String> BY_NAME = byName();
@@ -115,9 +111,12 @@ final class RightsTest {
                         + " permissionType: 1}]}");
         all.put(32, "{resources: [{resourceType: 2, resourceName: 'NAME'}]}");
         all.put(33, "{resources: [{resourceType: 2, resourceName: 'NAME', " + setting + "}]}");
+        all.put(34, "{dirs: [{path: 'data', topics: [{name: 'NAME', partitions: [0]}]}]}");
         all.put(37, "{topics: [{name: 'NAME', count: 9}]}");
         all.put(42, "{groupsNames: ['NAME']}");
+        all.put(43, "{topicPartitions: [{topic: 'NAME', partitions: [0]}]}");
         all.put(44, "{resources: [{resourceType: 2, resourceName: 'NAME', " + setting + "}]}");
+        all.put(45, "{topics: [{name: 'NAME', partitions: [{replicas: [1]}]}]}");
         all.put(46, "{topics: [{name: 'NAME', partitionIndexes: [0]}]}");
         all.put(47, "{groupId: 'NAME', topics: [{name: 'NAME', partitions: [{partitionIndex: 0}]}]}");
         all.put(48, "{}");
@@ -165,11 +164,15 @@ final class RightsTest {
     }
 
     private static Socket eve() throws Exception {
+        return connect("eve");
+    }
+
+    private static Socket connect(String user) throws Exception {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), secured.kafka.port());
         socket.setSoTimeout(30_000);
         var unused = Requests.ask(socket, HANDSHAKE, (short) 1, Requests.request(HANDSHAKE, "{mechanism: 'PLAIN'}"));
         String login = Base64.getEncoder()
-                .encodeToString(("\0eve\0" + SecuredKafka.PASSWORD).getBytes(StandardCharsets.UTF_8));
+                .encodeToString(("\0" + user + "\0" + SecuredKafka.PASSWORD).getBytes(StandardCharsets.UTF_8));
         assertThat(Requests.ask(
                                 socket,
                                 AUTHENTICATE,
@@ -268,6 +271,31 @@ final class RightsTest {
     @Test
     void showsNoTopic() throws Exception {
         assertThat(answer(3, (short) 12, "{topics: null}")).doesNotContain("secret");
+    }
+
+    @Test
+    void refusesToDeleteABrokerConfig() throws Exception {
+        String deletion =
+                "{resources: [{resourceType: 4, resourceName: '1', configs: [{name: 'x', configOperation: 1}]}]}";
+        assertThat(errors(answer(44, (short) 1, deletion))).containsExactly(31);
+    }
+
+    @Test
+    void aShareSessionIsFoundOnlyForItsUser() throws Exception {
+        secured.user("bob", true);
+        try (Socket own = connect("ann");
+                Socket same = connect("ann");
+                Socket other = connect("bob")) {
+            assertThat(shareErrors(own, 78, 0)).isEmpty();
+            assertThat(shareErrors(other, 79, 1)).containsExactly(122);
+            assertThat(shareErrors(same, 79, 1)).isEmpty();
+        }
+    }
+
+    private static Set<Integer> shareErrors(Socket socket, int api, int epoch) throws Exception {
+        ApiMessage request =
+                Requests.request((short) api, "{groupId: 'g', memberId: 'm', shareSessionEpoch: " + epoch + "}");
+        return errors(Requests.ask(socket, (short) api, (short) 1, request).toString());
     }
 
     @Test

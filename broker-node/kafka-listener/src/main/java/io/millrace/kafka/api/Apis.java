@@ -9,6 +9,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -19,6 +21,7 @@ import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeQuorumRequestData;
 import org.apache.kafka.common.message.DescribeTopicPartitionsRequestData;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
@@ -32,8 +35,9 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All served APIs. An API is announced only when all of it works, because clients change their behaviour by what is
- * announced. Kafka's own tables ({@code ApiKeys}) are not loaded: they cost a third of a second of CPU time at startup.
+ * All served APIs. An API is announced only if it answers every request correctly, be it with a refusal, because
+ * clients change their behaviour by what is announced.
+ * Kafka's own tables ({@code ApiKeys}) are not loaded: they cost a third of a second of CPU time at startup.
  *
  * <p>Some APIs write entries of {@link Formats#SECOND} or later formats.
  * A cluster whose upgrade is not finalised does not announce them.
@@ -55,6 +59,7 @@ public final class Apis {
     public Apis(KafkaCore core, List<Api> groups) {
         this.core = core;
         Produce produce = new Produce(core);
+        PlacementRequests placement = new PlacementRequests(core);
         List<Api> all = List.of(
                 // librdkafka before 2.11 disables compression if version 0 is missing. Requests below version 3 are
                 // refused.
@@ -76,7 +81,10 @@ public final class Apis {
                 Api.of(22, 0, 5, 2, InitProducerIdRequestData::new, new InitProducerId(core)),
                 Api.of(23, 2, 4, 4, OffsetForLeaderEpochRequestData::new, new OffsetForLeaderEpoch(core)),
                 Api.of(32, 1, 4, 4, DescribeConfigsRequestData::new, new DescribeConfigs(core)),
+                Api.of(34, 1, 2, 2, AlterReplicaLogDirsRequestData::new, placement::moveToDirectory),
                 Api.of(35, 1, 4, 2, DescribeLogDirsRequestData::new, new DescribeLogDirs(core)),
+                Api.of(43, 0, 2, 2, ElectLeadersRequestData::new, placement::elect),
+                Api.of(45, 0, 1, 0, AlterPartitionReassignmentsRequestData::new, placement::reassign),
                 Api.of(46, 0, 0, 0, ListPartitionReassignmentsRequestData::new, new ListPartitionReassignments(core)),
                 Api.of(55, 0, 2, 0, DescribeQuorumRequestData::new, new DescribeQuorum(core)),
                 Api.of(60, 0, 2, 0, DescribeClusterRequestData::new, new DescribeCluster(core)),
@@ -87,7 +95,7 @@ public final class Apis {
                 Api.of(33, 0, 2, 2, AlterConfigsRequestData::new, new AlterConfigs(core)),
                 Api.of(37, 0, 3, 2, CreatePartitionsRequestData::new, new CreatePartitions(core)),
                 Api.of(44, 0, 1, 1, IncrementalAlterConfigsRequestData::new, new IncrementalAlterConfigs(core)));
-        withFourthFormats = Stream.of(all, changes, groups)
+        withFourthFormats = Stream.of(all, changes, groups, DelegationTokens.all())
                 .flatMap(List::stream)
                 .map(this::measured)
                 .collect(Collectors.toUnmodifiableMap(Api::key, Function.identity()));

@@ -116,8 +116,10 @@ record CreateTopics(KafkaCore core) implements Api.Handler<CreateTopicsRequestDa
 
         @Override
         public CreatableTopicResult succeeded(CreatableTopic wanted, Topic topic) {
-            CreatableTopicResult result =
-                    ResponseItems.createdTopic().setName(topic.name()).setTopicId(KafkaCore.id(topic));
+            CreatableTopicResult result = ResponseItems.createdTopic()
+                    .setName(topic.name())
+                    .setTopicId(KafkaCore.id(topic))
+                    .setErrorMessage(null);
             if (call.version() < FIRST_WITH_DETAILS) {
                 return result;
             }

@@ -32,7 +32,7 @@ record DescribeLogDirs(KafkaCore core) implements Api.Handler<DescribeLogDirsReq
     private static final Logger LOG = LoggerFactory.getLogger(DescribeLogDirs.class);
 
     /** A broker has one data directory, and clients do not need its path. */
-    private static final String DIRECTORY = "data";
+    static final String DIRECTORY = "data";
 
     @Override
     public CompletableFuture<DescribeLogDirsResponseData> answer(DescribeLogDirsRequestData request, Call call) {

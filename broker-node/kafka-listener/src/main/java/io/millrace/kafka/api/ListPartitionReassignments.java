@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData.OngoingPartitionReassignment;
@@ -74,6 +75,13 @@ record ListPartitionReassignments(KafkaCore core) implements Api.Handler<ListPar
             }
         }
         return topics;
+    }
+
+    /** Returns which partitions a response would list now. */
+    Predicate<PartitionId> moving() {
+        Set<Integer> shards = changingShards().keySet();
+        Set<PartitionId> partitions = movingPartitions().keySet();
+        return id -> partitions.contains(id) || shards.contains(Partitions.shardOf(core.image(), id));
     }
 
     private Map<Integer, Brokers> changingShards() {

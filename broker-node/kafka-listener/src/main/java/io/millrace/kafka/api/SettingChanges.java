@@ -1,5 +1,8 @@
 package io.millrace.kafka.api;
 
+import com.google.common.collect.Maps;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.routing.ItemResult;
@@ -12,9 +15,11 @@ import io.millrace.kafka.api.message.TopicBatch;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.settings.Shown;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
@@ -37,14 +42,18 @@ record SettingChanges(KafkaCore core, Call call, boolean validateOnly)
     List<Result> change(List<Wanted> resources) {
         Distinct<Wanted> all = distinct(resources);
         Iterator<Result> others = run(distinct(resources.stream()
-                        .filter(one -> one.type() != GroupConfigs.TYPE)
+                        .filter(one -> one.type() != GroupConfigs.TYPE && one.type() != DescribeConfigs.BROKER)
                         .toList()))
                 .iterator();
         GroupConfigs groups = new GroupConfigs(core, call, core.deadline(0));
         List<Result> results = new ArrayList<>();
         for (Wanted one : all.items()) {
             results.add(
-                    one.type() == GroupConfigs.TYPE ? changeGroup(groups, one, all.isRepeated(one)) : others.next());
+                    switch (one.type()) {
+                        case GroupConfigs.TYPE -> change(one, all, () -> groups.alter(one, validateOnly));
+                        case DescribeConfigs.BROKER -> change(one, all, () -> requireNoChangeOfBroker(one));
+                        default -> others.next();
+                    });
         }
         return results;
     }
@@ -53,16 +62,44 @@ record SettingChanges(KafkaCore core, Call call, boolean validateOnly)
         return new Distinct<>(resources, wanted -> wanted.type() + " " + wanted.name());
     }
 
-    private Result changeGroup(GroupConfigs groups, Wanted wanted, boolean isRepeated) {
-        if (isRepeated) {
+    private interface Change {
+        void run() throws RefusalException;
+    }
+
+    private Result change(Wanted wanted, Distinct<Wanted> all, Change change) {
+        if (all.isRepeated(wanted)) {
             return failed(wanted, RefusalException.repeated());
         }
         try {
-            groups.alter(wanted, validateOnly);
+            change.run();
             return new Result(wanted.type(), wanted.name(), KafkaError.NONE, null);
         } catch (RefusalException e) {
             return failed(wanted, e);
         }
+    }
+
+    /** Accepts only the deletion of configs that are not set, with which tools remove their replication throttles. */
+    private void requireNoChangeOfBroker(Wanted wanted) throws RefusalException {
+        if (!call.caller().mayOrReport(Operation.ALTER_CONFIGS, Resource.CLUSTER)) {
+            throw new RefusalException(
+                    KafkaError.CLUSTER_AUTHORIZATION_FAILED,
+                    "The user is not authorized to alter the cluster's configs.");
+        }
+        SortedMap<String, Shown> set = Maps.filterValues(
+                core.settings().defaults(), one -> wanted.name().isEmpty() && one.source() == Shown.Source.CLUSTER);
+        Map<String, @Nullable String> next = wanted.edit().apply(set);
+        // An AlterConfigs request without configs would delete all that are set.
+        if (next.values().stream().anyMatch(Objects::nonNull)
+                || (next.isEmpty() ? !set.isEmpty() : !Collections.disjoint(next.keySet(), set.keySet()))) {
+            throw readOnly();
+        }
+    }
+
+    private static RefusalException readOnly() {
+        return new RefusalException(
+                KafkaError.INVALID_REQUEST,
+                "Only topic and group configs can be altered. To change a broker setting, edit the broker's"
+                        + " configuration file.");
     }
 
     /** @param values by Kafka's names; null: the default */
@@ -78,10 +115,7 @@ record SettingChanges(KafkaCore core, Call call, boolean validateOnly)
     @Override
     public Topics.SettingsChange check(Wanted wanted) throws RefusalException {
         if (wanted.type() != DescribeConfigs.TOPIC) {
-            throw new RefusalException(
-                    KafkaError.INVALID_REQUEST,
-                    "Only topic and group configs can be altered. To change a broker setting, edit the broker's"
-                            + " configuration file.");
+            throw readOnly();
         }
         Topic topic = core.core().partitions().topic(call.caller(), wanted.name());
         TopicChanges.Settings change =

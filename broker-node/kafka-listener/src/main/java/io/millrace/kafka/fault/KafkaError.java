@@ -10,6 +10,7 @@ public final class KafkaError {
     public static final short LEADER_NOT_AVAILABLE = 5;
     public static final short NOT_LEADER_OR_FOLLOWER = 6;
     public static final short REQUEST_TIMED_OUT = 7;
+    public static final short REPLICA_NOT_AVAILABLE = 9;
     public static final short MESSAGE_TOO_LARGE = 10;
     public static final short OFFSET_METADATA_TOO_LARGE = 12;
     public static final short COORDINATOR_LOAD_IN_PROGRESS = 14;
@@ -49,7 +50,9 @@ public final class KafkaError {
     public static final short SECURITY_DISABLED = 54;
     public static final short OPERATION_NOT_ATTEMPTED = 55;
     public static final short KAFKA_STORAGE_ERROR = 56;
+    public static final short LOG_DIR_NOT_FOUND = 57;
     public static final short SASL_AUTHENTICATION_FAILED = 58;
+    public static final short DELEGATION_TOKEN_AUTH_DISABLED = 61;
     public static final short NON_EMPTY_GROUP = 68;
     public static final short GROUP_ID_NOT_FOUND = 69;
     public static final short FETCH_SESSION_ID_NOT_FOUND = 70;
@@ -58,8 +61,12 @@ public final class KafkaError {
     public static final short UNKNOWN_LEADER_EPOCH = 75;
     public static final short UNSUPPORTED_COMPRESSION_TYPE = 76;
     public static final short MEMBER_ID_REQUIRED = 79;
+    public static final short PREFERRED_LEADER_NOT_AVAILABLE = 80;
     public static final short GROUP_MAX_SIZE_REACHED = 81;
     public static final short FENCED_INSTANCE_ID = 82;
+    public static final short ELIGIBLE_LEADERS_NOT_AVAILABLE = 83;
+    public static final short ELECTION_NOT_NEEDED = 84;
+    public static final short NO_REASSIGNMENT_IN_PROGRESS = 85;
     public static final short GROUP_SUBSCRIBED_TO_TOPIC = 86;
     public static final short INVALID_RECORD = 87;
     public static final short UNSTABLE_OFFSET_COMMIT = 88;

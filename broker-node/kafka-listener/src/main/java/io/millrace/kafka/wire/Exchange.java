@@ -34,9 +34,9 @@ final class Exchange {
      * The APIs that answer a small request with a response of any size, and that can be repeated: Metadata,
      * OffsetFetch, DescribeGroups, ListGroups, ConsumerGroupDescribe, ListPartitionReassignments, ShareGroupDescribe, DescribeShareGroupOffsets,
      * DescribeAcls, DescribeConfigs, DescribeLogDirs, DescribeClientQuotas, DescribeUserScramCredentials,
-     * ListConfigResources and DescribeTopicPartitions. A response without memory is discarded, and built again once it has some.
+     * ElectLeaders, ListConfigResources and DescribeTopicPartitions. A response without memory is discarded, and built again once it has some.
      */
-    private static final Set<Integer> REPEATABLE = Set.of(3, 9, 15, 16, 29, 32, 35, 46, 48, 50, 69, 74, 75, 77, 90);
+    private static final Set<Integer> REPEATABLE = Set.of(3, 9, 15, 16, 29, 32, 35, 43, 46, 48, 50, 69, 74, 75, 77, 90);
 
     private final Context context;
     private final Api api;

@@ -28,10 +28,10 @@ final class RequestParser extends ByteBufferAccessor {
 
     /**
      * The APIs whose requests have lists that Kafka parses into hash tables, in quadratic time if the keys collide:
-     * Produce, JoinGroup, CreateTopics, OffsetForLeaderEpoch, AlterConfigs, DescribeLogDirs, CreatePartitions,
-     * IncrementalAlterConfigs, OffsetDelete, ShareFetch, ShareAcknowledge and AlterShareGroupOffsets.
+     * Produce, JoinGroup, CreateTopics, OffsetForLeaderEpoch, AlterConfigs, AlterReplicaLogDirs, DescribeLogDirs,
+     * CreatePartitions, ElectLeaders, IncrementalAlterConfigs, OffsetDelete, ShareFetch, ShareAcknowledge and AlterShareGroupOffsets.
      */
-    private static final Set<Integer> KEYED = Set.of(0, 11, 19, 23, 33, 35, 37, 44, 47, 78, 79, 91);
+    private static final Set<Integer> KEYED = Set.of(0, 11, 19, 23, 33, 34, 35, 37, 43, 44, 47, 78, 79, 91);
 
     private final int maxList;
     private final int maxElements;

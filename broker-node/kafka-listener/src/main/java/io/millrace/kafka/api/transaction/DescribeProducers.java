@@ -17,7 +17,7 @@ import org.apache.kafka.common.message.DescribeProducersResponseData.PartitionRe
 import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
 import org.apache.kafka.common.message.DescribeProducersResponseData.TopicResponse;
 
-/** Lists the idempotent and transactional producers of partitions. */
+/** Lists the idempotent and transactional producers of partitions. As in Kafka, a follower lists those that it knows. */
 record DescribeProducers(KafkaCore core) implements Api.Handler<DescribeProducersRequestData> {
     /** Maximum for a whole response. Further producers are left out. */
     private static final int MAX_PRODUCERS = 100_000;
@@ -44,7 +44,9 @@ record DescribeProducers(KafkaCore core) implements Api.Handler<DescribeProducer
         PartitionResponse response = new PartitionResponse().setPartitionIndex(number);
         try {
             call.caller().requireTopic(Operation.READ, topic);
-            Place place = core.core().partitions().place(call.caller(), null, topic, number);
+            Place place = core.core()
+                    .partitions()
+                    .placeToRead(call.caller(), null, topic, number, shard -> shard.unavailable() == null);
             for (TransactionReads.ActiveProducer one :
                     place.shard().transactions().producers(place.status().handle(), limit)) {
                 response.activeProducers()
