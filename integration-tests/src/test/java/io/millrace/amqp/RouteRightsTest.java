@@ -180,7 +180,7 @@ final class RouteRightsTest {
      * but no routes. Each topic begins with one record, whose value is the topic's name.
      */
     private static final class Model {
-        private static final int STEPS = 120;
+        private static final int STEPS = 70;
         private static final List<String> QUEUES = List.of("q0", "q1", "q2", "q3");
         private static final List<String> EXCHANGES = List.of("x0", "x1");
         private static final List<String> READ_ONLY = List.of("denied", "ungranted");
@@ -208,12 +208,9 @@ final class RouteRightsTest {
             tenant.deny("denied", Operation.WRITE);
             tenant.deny("secret", Operation.READ);
             for (int i = 0; i < STEPS; i++) {
-                try {
-                    tenant.asUser(this::step);
-                } catch (IOException | ShutdownSignalException | MillraceException e) {
-                    history.add("refused");
-                }
+                attempt(this::step);
             }
+            redirectRoutes();
             awaitDeadLetters();
             for (String topic : TOPICS) {
                 List<String> values = tenant.values(topic);
@@ -224,6 +221,36 @@ final class RouteRightsTest {
                 }
             }
             assertThat(received).as("%s", history).doesNotContain("secret");
+        }
+
+        private void attempt(Step step) throws Exception {
+            try {
+                tenant.asUser(step);
+            } catch (IOException | ShutdownSignalException | MillraceException e) {
+                history.add("refused");
+            }
+        }
+
+        /** Gives each name in turn to a queue on a read-only topic, and makes messages die in the remaining queues. */
+        private void redirectRoutes() throws Exception {
+            for (String target : QUEUES) {
+                attempt(channel -> delete(target));
+                attempt(channel -> tenant.user.queues().create(target, any(READ_ONLY), true, QueueSettings.DEFAULT));
+                for (String source : QUEUES) {
+                    attempt(channel -> {
+                        publish(channel, "", source, "user", List.of());
+                        publish(channel, "", source, "user", List.of());
+                    });
+                }
+                attempt(channel -> publish(channel, any(EXCHANGES), target, "user", List.of()));
+            }
+        }
+
+        /** The deletion of a queue with refused letters would wait for them. */
+        private void delete(String queue) {
+            if (tenant.admin.queues().dead(queue, 1).isEmpty()) {
+                tenant.admin.queues().delete(queue, true);
+            }
         }
 
         /** Sends a last letter on a route of its own, which arrives no earlier than those of the model usually do. */
@@ -275,12 +302,7 @@ final class RouteRightsTest {
                         channel.exchangeDelete(exchange);
                     }
                 }
-                case 10 -> {
-                    // The deletion of a queue with refused letters would wait for them.
-                    if (tenant.admin.queues().dead(queue, 1).isEmpty()) {
-                        tenant.admin.queues().delete(queue, true);
-                    }
-                }
+                case 10 -> delete(queue);
                 case 11, 12 -> {
                     GetResponse message = channel.basicGet(queue, false);
                     if (message != null) {
