@@ -160,8 +160,14 @@ final class LeaderBalance {
                                 .isPresent());
     }
 
-    /** Transfers every shard if this broker cannot reach the leaders of all shards, which its coordinators need. */
+    /**
+     * Transfers every shard if this broker cannot reach the leaders of all shards, which its coordinators need. The leader
+     * of the metadata stays, because the broker at the other end of the cut leaves.
+     */
     void leaveIsolated(Isolation isolation) {
+        if (own.leads(ShardEntry.METADATA_SHARD)) {
+            return;
+        }
         boolean isFirst = !isolation.hasLeft();
         SortedMap<Integer, List<RaftVoter>> targets = targets(
                 shard -> own.leads(shard) && isolation.shouldLeave(), askedOnce(), all -> all.afterIsolation(isFirst));

@@ -45,6 +45,7 @@ class IsolationTest {
         assertThat(after(Isolation.PATIENCE.minusNanos(1))).isEqualTo(Reach.FULL);
         assertThat(after(Duration.ofNanos(1))).isEqualTo(new Reach(true, Set.of(), false));
         assertThat(after(Isolation.CLIENT_PATIENCE)).isEqualTo(new Reach(true, Set.of(0, 1, 2), true));
+        assertThat(isolation.reach(true)).isEqualTo(new Reach(false, Set.of(0, 1, 2), false));
 
         silent = Set.of();
         led = Set.of(0, 1, 2);
