@@ -129,7 +129,8 @@ public final class BalanceLoop implements Controller {
                 reports.loads(),
                 obstacles(image, reports, view),
                 Maps.transformValues(capacity.disks(), Capacity.Disk::roomBytes),
-                Maps.transformValues(reports.progress(), Progress::copiedBytes));
+                Maps.transformValues(reports.progress(), Progress::copiedBytes),
+                canVerify(image, view));
         ClusterImage current = term.image();
         if (!current.brokers().equals(image.brokers()) || !current.shards().equals(image.shards())) {
             return; // a decision could undo what an operator has just changed
@@ -137,6 +138,15 @@ public final class BalanceLoop implements Controller {
         Balancer.Decision decision = balancer.pass(image, seen, survey, nowMillis);
         last = new Pass(new Inputs(image), decision, nowMillis);
         new BalanceActions(term.metadata()).execute(image, decision.actions());
+    }
+
+    /** The release that introduced formats 4 is the first to verify replicas. */
+    private static boolean canVerify(ClusterImage image, ClusterHealth.View view) {
+        return image.formats() >= Formats.FOURTH
+                || image.brokers().values().stream()
+                        .filter(broker -> broker.state() != BrokerEntry.State.REMOVED)
+                        .map(broker -> view.brokers().get(broker.id()))
+                        .allMatch(status -> status != null && status.build().formats() >= Formats.FOURTH);
     }
 
     private static Map<Integer, String> obstacles(

@@ -58,6 +58,7 @@ final class BalancedCluster {
     ClusterImage image;
     Balancer.Decision last = Balancer.Decision.NONE;
     long nowMillis;
+    boolean canVerify = true;
 
     /** By reassignments and by the balancer's replica moves, summed over all replicas. */
     long copiedBytes;
@@ -205,7 +206,8 @@ final class BalancedCluster {
                 Maps.toMap(image.servingShards(), shard -> measured(load(shard))),
                 obstacles,
                 room,
-                Maps.toMap(image.layout().reassignments().keySet(), id -> isCopying ? nowMillis : 0));
+                Maps.toMap(image.layout().reassignments().keySet(), id -> isCopying ? nowMillis : 0),
+                canVerify);
         listNanos = 0;
         long start = cpuNanos();
         last = balancer.pass(image, seen, this::candidates, nowMillis);
