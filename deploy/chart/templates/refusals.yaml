@@ -30,13 +30,13 @@
   {{- fail "rackFromNode requires rackLabel." }}
 {{- end }}
 
-{{- /* Memory. A running release may keep a heap that is merely tight. */}}
+{{- /* Memory. A running release may keep its heap, which the launcher lowers if it exceeds the limit. */}}
 {{- $limit := include "millrace.limitBytes" . | int64 }}
 {{- if and $limit (lt $limit (mul 192 0x100000)) }}
   {{- fail (printf "resources.limits.memory is %v, but a broker needs at least 192Mi." $v.resources.limits.memory) }}
 {{- end }}
 {{- with include "millrace.tightHeap" . }}
-  {{- if or $.Release.IsInstall (gt (include "millrace.heapBytes" $ | int64) $limit) }}{{ fail . }}{{ end }}
+  {{- if $.Release.IsInstall }}{{ fail . }}{{ end }}
 {{- end }}
 {{- $request := (($v.resources).requests).memory | default 0 }}
 {{- if and $limit (gt (include "millrace.bytes" $request | int64) $limit) }}

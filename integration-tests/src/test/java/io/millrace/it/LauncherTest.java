@@ -281,16 +281,31 @@ class LauncherTest {
 
     @ParameterizedTest
     @CsvSource({
-        "2048, MILLRACE_HEAP=4g, heap of 4g (MILLRACE_HEAP) exceeds",
-        "2048, MILLRACE_JAVA_OPTS=-Xmx3G, heap of 3G (-Xmx) exceeds",
-        "128, MILLRACE_HEAP=, too little for a broker"
+        "MILLRACE_HEAP, 3g",
+        "MILLRACE_JAVA_OPTS, -Xmx3g",
+        "MILLRACE_JAVA_OPTS, -Xms3g -Dother=1 -XX:MaxHeapSize=3g",
+        "_JAVA_OPTIONS, -Dother=1 -Xmx3g"
     })
-    void refusesAHeapThatCannotFit(long limit, String variable, String cause) throws Exception {
-        limitMemory(limit);
-        assertThat(String.join("\n", shell(variable + " ./millrace broker; echo $?")))
-                .contains(cause, limit + " MiB")
+    void lowersAHeapThatExceedsTheLimit(String variable, String value) throws Exception {
+        limitMemory(2048);
+        script("runtime/bin/java", "printf '%s\\n' \"$@\" ${_JAVA_OPTIONS:-}\n");
+
+        List<String> lines = launch(Map.of(variable, value), "broker");
+
+        assertThat(lines.get(0)).contains("warning", "heap of 3g exceeds", "2048 MiB", "heap of 1024m");
+        assertThat(lines.subList(1, lines.size()))
+                .contains("-Xms1024m", "-Xmx1024m", "io.millrace.broker.Main")
+                .noneMatch(option -> option.endsWith("3g"));
+        assertThat(lines.contains("-Dother=1")).isEqualTo(value.contains("-Dother=1"));
+    }
+
+    @Test
+    void refusesALimitUnderWhichNoBrokerRuns() throws Exception {
+        limitMemory(128);
+        assertThat(String.join("\n", shell("./millrace broker; echo $?")))
+                .contains("too little for a broker", "128 MiB")
                 .endsWith("\n2");
-        assertThat(shell(variable + " ./millrace topic list")).contains("io.millrace.cli.Main");
+        assertThat(shell("./millrace topic list")).contains("io.millrace.cli.Main");
     }
 
     @ParameterizedTest

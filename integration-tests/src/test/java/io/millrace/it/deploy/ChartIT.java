@@ -171,7 +171,7 @@ final class ChartIT {
             seeds=2                                        | seeds must be 1, 3 or 5
             replicas=1                                     | Also set seeds=1
             replicas=many                                  | /replicas
-            heap=4g --is-upgrade                           | A heap of 4g needs at least 4512Mi
+            heap=4g                                        | A heap of 4g needs at least 4512Mi
             heap=2GiB                                      | memory is 2048Mi
             heap=1500m,resources.limits.memory=1.5G        | memory is 1430Mi
             heap=1.5g                                      | /heap
@@ -206,6 +206,7 @@ final class ChartIT {
             {storage: {storageClass: fast}}             | storage.storageClass is unknown
             {replicaCount: 5}                           | replicaCount is unknown
             {heap: 2g}                                  | A heap of 2g needs
+            {heap: 4g}                                  | A heap of 4g needs
             {image: {tag: 1.10}}                        | is read as 1.1.
             {settings: {http.port: 80}}                 | http.port overrides
             {settings: {stop.grace: 2m}}                | does not exceed stop.grace

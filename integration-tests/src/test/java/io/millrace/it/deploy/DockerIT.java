@@ -125,7 +125,7 @@ final class DockerIT {
         assertAll(
                 this::servesEveryCodecWithoutAnExecutableTmp,
                 this::securesItselfAsAnyUser,
-                this::refusesAHeapAboveTheLimit,
+                this::lowersAHeapAboveTheLimit,
                 this::endsIfItsDiskHangs);
     }
 
@@ -171,10 +171,9 @@ final class DockerIT {
         assertEnds("docker kill --signal INT $NAME", "130");
     }
 
-    private void refusesAHeapAboveTheLimit() {
-        Shell.Result result = shell.attempt("docker run --rm --name $NAME-2 --memory 2g -e MILLRACE_HEAP=4g $IMAGE");
-        assertThat(result.exitCode()).isEqualTo(2);
-        assertThat(result.err()).contains("heap of 4g", "2048 MiB");
+    private void lowersAHeapAboveTheLimit() {
+        start("--memory 2g -e MILLRACE_HEAP=4g $IMAGE");
+        assertThat(log()).contains("heap of 4g", "2048 MiB", "starts with a heap of 1024m");
     }
 
     /** The entrypoint is replaced as in the chart. The third switch of {@code faults.c} blocks the disk. */
