@@ -79,7 +79,7 @@ data-directory: /var/lib/millrace
 #cluster.payload-port: 7074
 
 # A replica that has not caught up with its leader for this long is reported as out of sync. Writes are not
-# affected. The leader's value applies, so use the same value on all brokers.
+# affected. The leader's value applies. Use the same value on all brokers.
 #cluster.max-replica-lag: 15s
 
 # If true, a consumer that names its rack reads from a replica in that rack (cluster.rack), even if that is a
@@ -138,7 +138,7 @@ data-directory: /var/lib/millrace
 #storage.scrub-interval: 1d
 
 # Where the cluster stores backups and offloads old records: s3://bucket/prefix, or an existing directory that
-# all brokers share. Use the same value on all brokers. Empty means no backups.
+# all brokers share. Empty means no backups. Use the same value on all brokers.
 #object-store.url:
 
 # A second location with repositories to restore and read from, which may be read-only. It has the same
@@ -174,7 +174,8 @@ data-directory: /var/lib/millrace
 # Time between two backups. A disaster loses the changes of this time, plus the duration of a backup.
 #backup.interval: 1m
 
-# How far back a restore can go. Deleted records stay in the object store for this time.
+# How far back a restore can go. Deleted records stay in the object store for this time. Use the same value on
+# all brokers.
 #backup.retention: 7d
 
 # Time between two verifications of the newest restore point. Each reads its snapshots, and a sample of about
@@ -236,7 +237,8 @@ data-directory: /var/lib/millrace
 
 # How long a partition keeps the state of an idempotent producer after its last write. After that, batches
 # from the producer fail with SESSION_EXPIRED until it opens a new session, and duplicates of its earlier
-# batches are no longer detected. Unused transactional IDs expire after the same time.
+# batches are no longer detected. Unused transactional IDs expire after the same time. Use the same value on
+# all brokers.
 #limits.producer-expiry: 7d
 
 # The longest timeout that a transactional producer may request (transaction.timeout.ms). An open transaction
@@ -352,16 +354,17 @@ data-directory: /var/lib/millrace
 # channel and requeues its messages. 0s means no limit.
 #amqp.consumer-timeout: 0s
 
-# Maximum size of the body of an AMQP message. Use the same value on all brokers, and a heap of 16 times this
-# size. auto means 128MiB with a heap of 2GiB or more, and 64MiB with 1GiB. With a smaller heap, or if
-# limits.max-batch-bytes is changed, it means limits.max-batch-bytes minus 256KiB.
+# Maximum size of the body of an AMQP message. Use a heap of 16 times this size. auto means 128MiB with a heap
+# of 2GiB or more, and 64MiB with 1GiB. With a smaller heap, or if limits.max-batch-bytes is changed, it means
+# limits.max-batch-bytes minus 256KiB. Use the same value on all brokers.
 #amqp.max-message-bytes: auto
 
 # How long a new AMQP queue retains completed messages for replay, measured from when they were published.
-# Messages that are not completed are always retained.
+# Messages that are not completed are always retained. Use the same value on all brokers.
 #amqp.keep-done-time: 1d
 
-# Size of a new AMQP queue above which its oldest completed messages are deleted.
+# Size of a new AMQP queue above which its oldest completed messages are deleted. Use the same value on all
+# brokers.
 #amqp.keep-done-bytes: 64MiB
 
 # Port of the schema registry's REST API, usually 8081. 0 picks a free port, and -1 disables the API. The

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param now the current time on the responding broker; null for older brokers
  * @param tolerance how many brokers and racks the cluster can lose, or null if an older broker responded or the user may
  *     not describe the cluster
+ * @param settingDifferences one message for each cluster-wide setting that differs between the brokers; empty if an older
+ *     broker responded or the user may not see the settings
  */
 public record ClusterDescription(
         String id,
@@ -27,12 +29,29 @@ public record ClusterDescription(
         int protocol,
         int formats,
         @Nullable Instant now,
-        @Nullable Tolerance tolerance) {
+        @Nullable Tolerance tolerance,
+        List<String> settingDifferences) {
     public ClusterDescription {
         brokers = List.copyOf(brokers);
         shards = List.copyOf(shards);
         moves = List.copyOf(moves);
         problems = List.copyOf(problems);
+        settingDifferences = List.copyOf(settingDifferences);
+    }
+
+    /** Creates a description without differences of settings. */
+    public ClusterDescription(
+            String id,
+            List<Broker> brokers,
+            List<Shard> shards,
+            List<Move> moves,
+            List<String> problems,
+            String version,
+            int protocol,
+            int formats,
+            @Nullable Instant now,
+            @Nullable Tolerance tolerance) {
+        this(id, brokers, shards, moves, problems, version, protocol, formats, now, tolerance, List.of());
     }
 
     /** Creates a description without the tolerance. */

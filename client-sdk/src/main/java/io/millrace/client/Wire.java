@@ -5,6 +5,7 @@ import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.DescribeClusterResponse;
 import io.millrace.v1.FaultTolerance;
 import io.millrace.v1.ReplicaDescription;
+import io.millrace.v1.SettingDifference;
 import io.millrace.v1.ShardDescription;
 import io.millrace.v1.ShardMove;
 import io.millrace.v1.StartPoint;
@@ -111,7 +112,10 @@ final class Wire {
                 cluster.getProtocol(),
                 cluster.getFormats(),
                 instant(cluster.getNowMillis()),
-                cluster.hasTolerance() ? tolerance(cluster.getTolerance()) : null);
+                cluster.hasTolerance() ? tolerance(cluster.getTolerance()) : null,
+                cluster.getSettingDifferencesList().stream()
+                        .map(SettingDifference::getMessage)
+                        .toList());
     }
 
     private static ClusterDescription.Tolerance tolerance(FaultTolerance tolerance) {

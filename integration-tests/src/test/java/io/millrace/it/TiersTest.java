@@ -39,7 +39,8 @@ final class TiersTest {
             """,
             "needs other settings",
             """
-            BackupClusterTest BoundWorkerMoveTest ClientListTest ClusterConsumersTest FollowerReadsTest
+            BackupClusterTest BoundWorkerMoveTest ClientListTest ClusterConsumersTest ClusterSettingsTest
+            FollowerReadsTest
             ForwardedWorkTest ForwardingTest InterruptedRestoreTest KafkaToolsIT LeaderRacksClusterTest
             LinkControlTest MovingCluster OffloadedClusterIT QuotasIT RecallTest RestorePointsIT
             """,

@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
         name = "doctor",
         header = "Check this machine and the cluster for problems, and suggest fixes.",
         description = "Checks the Java version, the open file limit, the ports, free disk space, fsync"
-                + " latency, the local broker's certificates, the cluster's security and seeds, storage quotas, backups and mirrors."
+                + " latency, the local broker's certificates, the cluster's security, seeds and settings, storage quotas, backups and mirrors."
                 + " Also checks the version, clock and object store of each broker, and whether its gRPC and Kafka addresses"
                 + " are reachable from this machine.",
         footer = {
@@ -144,6 +144,13 @@ public final class DoctorCommand extends TerminalCommand {
         }
         ClusterSecurity.look(cluster).ifPresent(findings::add);
         joinOnly.ifPresent(findings::add);
+        cluster.settingDifferences()
+                .forEach(
+                        difference -> findings.add(
+                                Finding.warning(
+                                        "settings",
+                                        difference,
+                                        "Set the same value on all brokers, and restart the changed brokers (see docs/operate/operations.md).")));
         balance.filter(report -> !report.exclusions().isEmpty())
                 .map(DoctorCommand::exclusions)
                 .ifPresent(findings::add);

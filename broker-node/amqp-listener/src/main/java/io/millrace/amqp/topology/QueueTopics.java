@@ -15,6 +15,7 @@ import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.name.TopicName;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.QueueDeclares;
+import io.millrace.broker.settings.RetentionSettings;
 import io.millrace.error.FaultException;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -76,11 +77,11 @@ final class QueueTopics {
 
     /** Finished messages stay readable within a time and a size; unfinished ones stay. */
     private Map<String, String> topicConfig(Declaration declaration) {
-        BrokerConfig.Amqp amqp = config.amqp();
+        RetentionSettings kept = core.settings().retention();
         return Map.of(
                 "max.batch.bytes", Integer.toString(config.limits().maxBatchBytes()),
-                "retention.millis", Long.toString(declaration.keepDoneMillis(amqp.keepDoneTime())),
-                "retention.bytes", Long.toString(amqp.keepDoneBytes()),
+                "retention.millis", Long.toString(declaration.keepDoneMillis(kept.doneTime())),
+                "retention.bytes", Long.toString(kept.doneBytes()),
                 "retain.unconsumed.millis", "3153600000000");
     }
 

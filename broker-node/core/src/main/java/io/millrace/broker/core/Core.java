@@ -19,6 +19,7 @@ import io.millrace.broker.produce.JointRecords;
 import io.millrace.broker.produce.PlainRecords;
 import io.millrace.broker.queue.admin.QueueCore;
 import io.millrace.broker.quota.QuotaAdmin;
+import io.millrace.broker.settings.ClusterSettings;
 import io.millrace.broker.transaction.NativeTransactions;
 import io.millrace.broker.transaction.TransactionCoordinator;
 import io.millrace.broker.verify.Verification;
@@ -29,6 +30,7 @@ public record Core(
         Partitions partitions,
         LocalShards localShards,
         NamespaceAdmin namespaces,
+        ClusterSettings settings,
         Topics topics,
         ProducerIds producerIds,
         Appends appends,

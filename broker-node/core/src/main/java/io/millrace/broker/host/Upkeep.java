@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,7 +82,8 @@ public final class Upkeep implements AutoCloseable {
      * @param regroupsAtWriteRate whether regrouping may exceed that rate
      * @param producerExpiry time without a batch after which a producer is removed
      */
-    public record Settings(long reserveBytes, long rewriteRate, boolean regroupsAtWriteRate, Duration producerExpiry) {
+    public record Settings(
+            long reserveBytes, long rewriteRate, boolean regroupsAtWriteRate, Supplier<Duration> producerExpiry) {
         /** Bytes per second that are deleted of checkpoints that no broker copies any more. */
         static final long DELETE_RATE = 1L << 30;
     }
@@ -153,12 +155,11 @@ public final class Upkeep implements AutoCloseable {
                 WARN,
                 shard -> new PinnedSweep(shard, sweepPace, nanos),
                 this::sweep);
-        Duration expiry = settings.producerExpiry();
         ShardTask producers = ShardTask.of(
                 scheduler.failures("producer-expiry"),
                 "expire producers of",
                 WARN,
-                shard -> new ProducerSweep(shard, expiry, nanos),
+                shard -> new ProducerSweep(shard, settings.producerExpiry().get(), nanos),
                 this::expire);
         ageing.every(producers.name(), EXPIRE_FIRST, EXPIRE_EVERY, () -> expireProducers(producers));
         ageing.every(retention.name(), RETAIN_EVERY, () -> retain(retention));

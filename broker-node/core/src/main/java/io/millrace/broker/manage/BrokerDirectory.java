@@ -8,6 +8,7 @@ import io.millrace.internal.v1.ConfigurationRequest;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.management.BrokerDetails;
 import io.millrace.management.wire.BrokerWire;
+import io.millrace.v1.DescribeBrokerResponse;
 import java.util.List;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +22,21 @@ public final class BrokerDirectory {
         this.brokers = brokers;
         brokers.router()
                 .handlers()
-                .register(PeerServiceGrpc.getConfigurationMethod(), (request, deadline) -> BrokerWire.encode(own()));
+                .register(
+                        PeerServiceGrpc.getConfigurationMethod(), (request, deadline) -> answer(request.getKeysList()));
+    }
+
+    /** Brokers request some values periodically, so that response omits everything else. */
+    private DescribeBrokerResponse answer(List<String> keys) {
+        if (keys.isEmpty()) {
+            return BrokerWire.encode(own());
+        }
+        DescribeBrokerResponse.Builder response = DescribeBrokerResponse.newBuilder();
+        own().settings().stream()
+                .filter(setting -> keys.contains(setting.key()))
+                .forEach(setting ->
+                        response.addSettingsBuilder().setKey(setting.key()).setValue(setting.value()));
+        return response.build();
     }
 
     /** Sets the details of this broker, once its ports are open. */

@@ -29,6 +29,7 @@ import io.millrace.replication.state.transaction.TransactionCommand.AddParticipa
 import io.millrace.replication.state.transaction.TransactionCommand.InitTransactions;
 import io.millrace.replication.state.transaction.TransactionCommand.PrepareEnd;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -36,6 +37,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Serves the requests of transactional producers. It keeps no state: the home shard of a transactional ID decides each
@@ -67,14 +69,15 @@ public final class TransactionCoordinator {
      * Starts the recovery of transactions in the shards that this broker leads.
      *
      * @param sweeper runs long scans
+     * @param idExpiry the time after which an unused transactional ID is deleted
      */
-    public void start(LocalShards shards, Executor sweeper) {
+    public void start(LocalShards shards, Executor sweeper, Supplier<Duration> idExpiry) {
         TransactionRecovery recovery = new TransactionRecovery(
                 thread,
                 calls,
                 completion,
                 stats,
-                shard -> new TransactionSweep(shard, CallTarget::home, calls, stats, limits.producerExpiry()),
+                shard -> new TransactionSweep(shard, CallTarget::home, calls, stats, idExpiry),
                 sweeper);
         new CoordinatorRuntime("transactions", thread, shards, recovery).start();
     }

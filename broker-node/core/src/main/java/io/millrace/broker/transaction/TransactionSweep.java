@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +46,7 @@ final class TransactionSweep {
     private final Function<QualifiedName, CallTarget> homes;
     private final ShardCalls calls;
     private final TransactionStats stats;
-    private final long idExpiryMicros;
+    private final Supplier<Duration> idExpiry;
     private @Nullable String lastId;
     private @Nullable ProducerKey lastFence;
 
@@ -54,17 +55,17 @@ final class TransactionSweep {
             Function<QualifiedName, CallTarget> homes,
             ShardCalls calls,
             TransactionStats stats,
-            Duration idExpiry) {
+            Supplier<Duration> idExpiry) {
         this.shard = shard;
         this.homes = homes;
         this.calls = calls;
         this.stats = stats;
-        this.idExpiryMicros = TimeUnit.MICROSECONDS.convert(idExpiry);
+        this.idExpiry = idExpiry;
     }
 
     void run() {
         long now = TimeUnit.MILLISECONDS.toMicros(shard.time().nowMillis());
-        expireIds(now - idExpiryMicros);
+        expireIds(now - TimeUnit.MICROSECONDS.convert(idExpiry.get()));
         for (int seen = 0; seen < ROWS_PER_RUN; seen += FENCES_AT_ONCE) {
             List<OpenRows.Keyed> page = shard.transactions().participations(lastFence, FENCES_AT_ONCE);
             if (page.isEmpty()) {

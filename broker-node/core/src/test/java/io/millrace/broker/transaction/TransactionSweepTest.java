@@ -40,7 +40,7 @@ class TransactionSweepTest {
                             null,
                             Runnable::run),
                     stats,
-                    Duration.ofHours(1));
+                    () -> Duration.ofHours(1));
             rig.execute(new InitTransactions("hanging", ProducerEpoch.NONE, 1, 1));
             rig.execute(new InitTransactions("live", ProducerEpoch.NONE, Integer.MAX_VALUE, 2));
             rig.execute(new AddParticipants(

@@ -146,7 +146,7 @@ final class ModelBroker {
                 new ParticipantWrites(partitions, appends, calls),
                 new NativeCommits(transactions, node.router()),
                 calls);
-        transactions.start(shards, node.pool());
+        transactions.start(shards, node.pool(), CONFIG.limits()::producerExpiry);
 
         groupCalls = newThread();
         GroupCore groupCore = groupCore(groupIds, commands, random);

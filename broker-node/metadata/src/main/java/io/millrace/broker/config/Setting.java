@@ -7,7 +7,9 @@ import io.millrace.text.Sizes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -31,6 +33,7 @@ public final class Setting<T extends Comparable<? super T>> {
     private final List<T> choices;
     private final @Nullable String defaultText;
     private final String meaning;
+    private final boolean isClusterWide;
 
     private Setting(
             String key,
@@ -42,6 +45,7 @@ public final class Setting<T extends Comparable<? super T>> {
             List<T> choices,
             @Nullable String defaultText,
             String meaning) {
+        this.isClusterWide = false;
         this.key = key;
         this.form = form;
         this.parser = parser;
@@ -51,6 +55,24 @@ public final class Setting<T extends Comparable<? super T>> {
         this.choices = choices;
         this.defaultText = defaultText;
         this.meaning = meaning;
+    }
+
+    private Setting(Setting<T> local) {
+        this.isClusterWide = true;
+        this.key = local.key;
+        this.form = local.form;
+        this.parser = local.parser;
+        this.printer = local.printer;
+        this.min = local.min;
+        this.max = local.max;
+        this.choices = local.choices;
+        this.defaultText = local.defaultText;
+        this.meaning = local.meaning + " Use the same value on all brokers.";
+    }
+
+    /** Returns a setting whose values the brokers of a cluster compare. */
+    static <T extends Comparable<? super T>> Setting<T> clusterWide(Setting<T> local) {
+        return new Setting<>(local);
     }
 
     static Setting<Integer> number(String key, int min, int max, String defaultText, String meaning) {
@@ -129,7 +151,20 @@ public final class Setting<T extends Comparable<? super T>> {
                 : printer.apply(min) + " to " + printer.apply(max);
     }
 
-    String print(T value) {
+    boolean isClusterWide() {
+        return isClusterWide;
+    }
+
+    /** Returns the value among the settings of a broker, unless its release has no such setting or another syntax. */
+    public Optional<T> in(Map<String, String> texts) {
+        try {
+            return Optional.ofNullable(texts.get(key)).map(parser);
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    public String print(T value) {
         return printer.apply(value);
     }
 

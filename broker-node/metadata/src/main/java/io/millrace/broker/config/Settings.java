@@ -1,5 +1,7 @@
 package io.millrace.broker.config;
 
+import static io.millrace.broker.config.Setting.clusterWide;
+
 import io.millrace.objects.s3.S3Options;
 import java.time.Duration;
 import java.util.List;
@@ -54,11 +56,11 @@ public final class Settings {
             "cluster.broker-id", 1, Integer.MAX_VALUE, "1", "ID of this broker, unique within its cluster.");
     public static final Setting<String> RACK =
             Setting.text("cluster.rack", "", "Rack or availability zone of this broker.");
-    public static final Setting<String> LEADER_RACKS = Setting.text(
+    public static final Setting<String> LEADER_RACKS = clusterWide(Setting.text(
             "cluster.leader-racks",
             "",
             "Comma-separated list of the racks whose brokers should lead the shards. Other brokers lead only while these cannot."
-                    + " If empty, all brokers lead. Use the same value on all brokers.");
+                    + " If empty, all brokers lead."));
     public static final Setting<String> SEEDS = Setting.text(
             "cluster.seeds",
             "",
@@ -103,18 +105,18 @@ public final class Settings {
             Setting.number("cluster.raft-port", 1, 65_535, "7073", "Inter-broker port for Raft.");
     public static final Setting<Integer> PAYLOAD_PORT =
             Setting.number("cluster.payload-port", 1, 65_535, "7074", "Inter-broker port for replicating record data.");
-    public static final Setting<Duration> MAX_REPLICA_LAG = Setting.duration(
+    public static final Setting<Duration> MAX_REPLICA_LAG = clusterWide(Setting.duration(
             "cluster.max-replica-lag",
             Duration.ofSeconds(2),
             Duration.ofHours(1),
             "15s",
             "A replica that has not caught up with its leader for this long is reported as out of sync. Writes are not"
-                    + " affected. The leader's value applies, so use the same value on all brokers.");
-    public static final Setting<Boolean> FOLLOWER_READS = Setting.bool(
+                    + " affected. The leader's value applies."));
+    public static final Setting<Boolean> FOLLOWER_READS = clusterWide(Setting.bool(
             "cluster.follower-reads",
             "false",
             "If true, a consumer that names its rack reads from a replica in that rack (cluster.rack), even if that is a"
-                    + " follower. Use the same value on all brokers.");
+                    + " follower."));
     public static final Setting<Integer> RETAINED_ENTRIES = Setting.number(
             "cluster.retained-entries",
             10,
@@ -137,13 +139,13 @@ public final class Settings {
             "Maximum total rate, in bytes per second, at which this broker copies shards from other brokers."
                     + " Data that a copy reuses from the local disk also counts towards the limit."
                     + " The same limit applies separately to the partitions that it moves to other shards.");
-    public static final Setting<Duration> BALANCE_DELAY = Setting.duration(
+    public static final Setting<Duration> BALANCE_DELAY = clusterWide(Setting.duration(
             "cluster.balance-delay",
             Duration.ofSeconds(1),
             Duration.ofDays(1),
             "5m",
             "How long the load of the shards must be uneven before the balancer moves partitions. Its other waits are"
-                    + " proportional to this value. Use the same value on all brokers.");
+                    + " proportional to this value."));
     public static final Setting<Integer> BALANCE_DISK_PERCENT = Setting.number(
             "cluster.balance-disk-percent",
             1,
@@ -244,21 +246,21 @@ public final class Settings {
             "Maximum number of connections to a secured broker that have not authenticated yet, across all"
                     + " client ports. At the limit, a new connection closes the oldest one. A connection that does not"
                     + " authenticate within 10 seconds is closed.");
-    public static final Setting<Integer> PARTITIONS = Setting.number(
+    public static final Setting<Integer> PARTITIONS = clusterWide(Setting.number(
             "limits.partitions",
             1,
             10_000_000,
             "500000",
             "Maximum total number of partitions in the cluster. Creating a topic fails if it would exceed"
-                    + " the limit. Use the same value on all brokers.");
-    public static final Setting<Integer> GROUPS = Setting.number(
-            "limits.groups",
-            1,
-            10_000_000,
-            "100000",
-            "Maximum number of consumer groups in the cluster, divided equally among the data shards. At the limit, the broker deletes Kafka groups that have neither members nor committed offsets. If there are none, creating a group fails. A group with a long name counts as one group per 249 characters. Use the same value on"
-                    + " all brokers.");
-    public static final Setting<Duration> PRODUCER_EXPIRY = Setting.duration(
+                    + " the limit."));
+    public static final Setting<Integer> GROUPS = clusterWide(
+            Setting.number(
+                    "limits.groups",
+                    1,
+                    10_000_000,
+                    "100000",
+                    "Maximum number of consumer groups in the cluster, divided equally among the data shards. At the limit, the broker deletes Kafka groups that have neither members nor committed offsets. If there are none, creating a group fails. A group with a long name counts as one group per 249 characters."));
+    public static final Setting<Duration> PRODUCER_EXPIRY = clusterWide(Setting.duration(
             "limits.producer-expiry",
             Duration.ofHours(1),
             Duration.ofDays(3650),
@@ -266,7 +268,7 @@ public final class Settings {
             "How long a partition keeps the state of an idempotent producer after its last write. After"
                     + " that, batches from the producer fail with SESSION_EXPIRED until it opens a new session, and"
                     + " duplicates of its earlier batches are no longer detected. Unused transactional IDs"
-                    + " expire after the same time.");
+                    + " expire after the same time."));
     public static final Setting<Duration> TRANSACTION_TIMEOUT = Setting.duration(
             "limits.transaction-timeout",
             Duration.ofSeconds(1),
@@ -300,26 +302,26 @@ public final class Settings {
             Duration.ofMinutes(10),
             "30s",
             "Timeout for requests that have no client deadline.");
-    public static final Setting<Duration> RETENTION_TIME = Setting.duration(
+    public static final Setting<Duration> RETENTION_TIME = clusterWide(Setting.duration(
             "defaults.retention-time",
             Duration.ZERO,
             Duration.ofDays(36_500),
             "0s",
             "Default for the topic setting retention.millis: how long a record is retained after it is"
-                    + " appended. 0s means no time limit. Use the same value on all brokers.");
-    public static final Setting<Long> RETENTION_BYTES = Setting.bytes(
+                    + " appended. 0s means no time limit."));
+    public static final Setting<Long> RETENTION_BYTES = clusterWide(Setting.bytes(
             "defaults.retention-bytes",
             0,
             1024 * 1024 * GIB,
             "0",
             "Default for the topic setting retention.bytes: the size of a partition above which its oldest"
-                    + " records are deleted. 0 means no size limit. Use the same value on all brokers.");
-    public static final Setting<Offload> DEFAULT_OFFLOAD = Setting.choice(
+                    + " records are deleted. 0 means no size limit."));
+    public static final Setting<Offload> DEFAULT_OFFLOAD = clusterWide(Setting.choice(
             "defaults.offload",
             Offload.class,
             "on",
             "Default for the topic setting offload. With off, records are backed up but stay on the local disks, and"
-                    + " offloaded or restored records are recalled. Use the same value on all brokers.");
+                    + " offloaded or restored records are recalled."));
     public static final Setting<Integer> KAFKA_PORT = Setting.number(
             "kafka.port",
             -1,
@@ -540,37 +542,37 @@ public final class Settings {
             Duration.ofDays(365),
             "0s",
             "How long an AMQP client may keep a message without acknowledging it. After this time the broker closes the channel and requeues its messages. 0s means no limit.");
-    public static final Setting<Long> AMQP_MAX_MESSAGE_BYTES = Setting.bytes(
+    public static final Setting<Long> AMQP_MAX_MESSAGE_BYTES = clusterWide(Setting.bytes(
             "amqp.max-message-bytes",
             KIB,
             128 * MIB,
             AUTO,
-            "Maximum size of the body of an AMQP message. Use the same value on all brokers, and a heap of 16 times"
+            "Maximum size of the body of an AMQP message. Use a heap of 16 times"
                     + " this size. auto means 128MiB with a heap of 2GiB or more, and 64MiB with 1GiB. With a smaller"
-                    + " heap, or if limits.max-batch-bytes is changed, it means limits.max-batch-bytes minus 256KiB.");
-    public static final Setting<Duration> AMQP_KEEP_DONE_TIME = Setting.duration(
+                    + " heap, or if limits.max-batch-bytes is changed, it means limits.max-batch-bytes minus 256KiB."));
+    public static final Setting<Duration> AMQP_KEEP_DONE_TIME = clusterWide(Setting.duration(
             "amqp.keep-done-time",
             Duration.ofSeconds(1),
             Duration.ofDays(3_650),
             "1d",
             "How long a new AMQP queue retains completed messages for replay, measured from when they were"
-                    + " published. Messages that are not completed are always retained.");
-    public static final Setting<Long> AMQP_KEEP_DONE_BYTES = Setting.bytes(
+                    + " published. Messages that are not completed are always retained."));
+    public static final Setting<Long> AMQP_KEEP_DONE_BYTES = clusterWide(Setting.bytes(
             "amqp.keep-done-bytes",
             1024,
             1024 * 1024 * GIB,
             "64MiB",
-            "Size of a new AMQP queue above which its oldest completed messages are deleted.");
-    public static final Setting<String> OBJECT_STORE_URL = Setting.text(
+            "Size of a new AMQP queue above which its oldest completed messages are deleted."));
+    public static final Setting<String> OBJECT_STORE_URL = clusterWide(Setting.text(
             "object-store.url",
             "",
             "Where the cluster stores backups and offloads old records: s3://bucket/prefix, or an existing directory"
-                    + " that all brokers share. Use the same value on all brokers. Empty means no backups.");
-    public static final Setting<String> OBJECT_STORE_SOURCE_URL = Setting.text(
+                    + " that all brokers share. Empty means no backups."));
+    public static final Setting<String> OBJECT_STORE_SOURCE_URL = clusterWide(Setting.text(
             "object-store.source-url",
             "",
             "A second location with repositories to restore and read from, which may be read-only. It has the same"
-                    + " endpoint and credentials as object-store.url. Use the same value on all brokers.");
+                    + " endpoint and credentials as object-store.url."));
     public static final Setting<String> OBJECT_STORE_ENDPOINT =
             Setting.text("object-store.endpoint", "", "URL of an S3-compatible server. Empty means Amazon S3.");
     public static final Setting<String> OBJECT_STORE_REGION =
@@ -609,12 +611,12 @@ public final class Settings {
             Duration.ofDays(1),
             "1m",
             "Time between two backups. A disaster loses the changes of this time, plus the duration of a backup.");
-    public static final Setting<Duration> BACKUP_RETENTION = Setting.duration(
+    public static final Setting<Duration> BACKUP_RETENTION = clusterWide(Setting.duration(
             "backup.retention",
             Duration.ofSeconds(1),
             Duration.ofDays(3_650),
             "7d",
-            "How far back a restore can go. Deleted records stay in the object store for this time.");
+            "How far back a restore can go. Deleted records stay in the object store for this time."));
     public static final Setting<Duration> BACKUP_VERIFY_INTERVAL = Setting.duration(
             "backup.verify-interval",
             Duration.ofMillis(100),
@@ -777,5 +779,10 @@ public final class Settings {
 
     public static List<Setting<?>> all() {
         return ALL;
+    }
+
+    /** Returns the settings that must have the same value on all brokers. */
+    public static List<Setting<?>> allClusterWide() {
+        return ALL.stream().filter(Setting::isClusterWide).toList();
     }
 }

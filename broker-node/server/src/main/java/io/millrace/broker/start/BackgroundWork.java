@@ -37,6 +37,7 @@ public final class BackgroundWork {
     public static void start(Host host, ClusterRole role, CoreParts built) {
         Core core = built.core();
         PeriodicTasks tasks = built.tasks();
+        SettingsComparison.start(host, role);
         freeFinishedMessages(host.config(), core, role.own().shards(), tasks);
         reconcile(host, role, core, tasks);
         copyDeadLetters(host, core.queues().deadLetters());

@@ -211,6 +211,7 @@ public record CoreParts(
                 partitions,
                 localShards,
                 namespaces,
+                host.clusterSettings(),
                 topics,
                 producerIds,
                 appends,
@@ -318,7 +319,8 @@ public record CoreParts(
                 new CoordinatorThread(parts.stateThread("transactions", Time.system()), Time.system(), host.nanos());
         TransactionCoordinator coordinator = new TransactionCoordinator(
                 partitions, calls, thread, host.config().limits(), stats);
-        coordinator.start(shards, sweeper);
+        coordinator.start(
+                shards, sweeper, () -> host.clusterSettings().forDeletion().producers());
         coordinator.aborts().register();
         return new NativeTransactions(
                 coordinator,

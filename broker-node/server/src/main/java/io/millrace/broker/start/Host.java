@@ -10,7 +10,6 @@ import io.millrace.broker.lifecycle.StartedParts;
 import io.millrace.broker.member.SecurityChoice;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
-import io.millrace.broker.metadata.image.TopicRetention;
 import io.millrace.broker.metadata.replica.MetadataMachine;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.metadata.topic.TopicConfigs;
@@ -27,6 +26,7 @@ import io.millrace.broker.ops.Readiness;
 import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.periodic.TaskScheduler;
 import io.millrace.broker.process.Environment;
+import io.millrace.broker.settings.ClusterSettings;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -65,6 +65,7 @@ public record Host(
         OpsServer ops,
         Changes changes,
         MetadataView view,
+        ClusterSettings clusterSettings,
         TopicConfigs topicConfigs) {
     private static final Duration CERTIFICATE_CHECK = Duration.ofSeconds(10);
 
@@ -98,6 +99,7 @@ public record Host(
                         new MetricsVisitors(List.of(config.listen().reachedAt())),
                         tls));
         Changes changes = new Changes();
+        ClusterSettings clusterSettings = new ClusterSettings(config);
         return new Host(
                 config,
                 environment,
@@ -116,11 +118,10 @@ public record Host(
                 ops,
                 changes,
                 new MetadataView(changes::metadataAdvanced),
+                clusterSettings,
                 new TopicConfigs(
                         config.limits().maxBatchBytes(),
-                        TopicRetention.defaults(
-                                config.defaults().retentionTime(),
-                                config.defaults().retentionBytes()),
+                        clusterSettings,
                         config.defaults().offloads()));
     }
 

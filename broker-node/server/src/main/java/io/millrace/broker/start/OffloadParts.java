@@ -40,7 +40,7 @@ final class OffloadParts {
                 .backups()
                 .describeWith(new ErasedCopies(
                         repositories,
-                        host.config().backup().retention(),
+                        () -> host.clusterSettings().retention().backups(),
                         host.environment().time())::describe);
 
         DiskExcess disks = reportDisk(host, role, core);

@@ -34,7 +34,7 @@ public final class StorageMaintenance {
                 storage.diskReserveBytes() / 2,
                 storage.rewriteRate(),
                 storage.rewriteRate() == Settings.DEFAULT_REWRITE_RATE,
-                host.config().limits().producerExpiry());
+                () -> host.clusterSettings().forDeletion().producers());
         parts.add(
                 "upkeep",
                 new Upkeep(

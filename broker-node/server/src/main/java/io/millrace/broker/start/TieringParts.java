@@ -59,7 +59,8 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                 repositories,
                 role.router(),
                 config.interval(),
-                config.retention(),
+                () -> host.clusterSettings().retention().backups(),
+                () -> host.clusterSettings().forDeletion().backups(),
                 config.verifyInterval(),
                 // In a directory, deleting the temporary file of a write makes that write fail.
                 repositories.url().startsWith("s3://") ? S3Settings.TIMEOUT : Duration.ZERO,

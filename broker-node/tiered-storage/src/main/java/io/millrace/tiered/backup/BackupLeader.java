@@ -62,10 +62,10 @@ final class BackupLeader implements Controller {
     private volatile int listed;
 
     /** What the last cleanup has started from. A change gets a cleanup at once, which starts or resumes a copy. */
-    private Situation cleaned = new Situation(0, List.of(), false);
+    private Situation cleaned = new Situation(0, List.of(), false, Duration.ZERO);
 
     /** @param copied the other repositories whose records are being copied */
-    private record Situation(int repository, List<String> copied, boolean isDamaged) {}
+    private record Situation(int repository, List<String> copied, boolean isDamaged, Duration expiry) {}
 
     private long nextBackupNanos;
     private long nextCleanupNanos;
@@ -185,14 +185,14 @@ final class BackupLeader implements Controller {
                         .filter(one -> one.getRemainingBytes() > 0)
                         .map(RepositoryDependency::getRepository)
                         .toList(),
-                now.getVerification().getDamaged());
+                now.getVerification().getDamaged(),
+                services.expiry().get());
         boolean isDue = began - nextCleanupNanos >= 0 || !cleaned.equals(situation);
         if (!isDue || now.getState() != BackupStatus.State.ACTIVE || !now.hasNewest()) {
             return;
         }
         cleaned = situation;
-        Duration interval =
-                Comparators.min(CLEANUP_INTERVAL, services.retention().dividedBy(2));
+        Duration interval = Comparators.min(CLEANUP_INTERVAL, situation.expiry().dividedBy(2));
         Duration pause = succeeds(Work.CLEANUP, cleanup::run) ? interval : Comparators.min(interval, CLEANUP_RETRY);
         nextCleanupNanos = services.now() + pause.toNanos();
         findDependencies();
@@ -278,7 +278,7 @@ final class BackupLeader implements Controller {
         BackupStatus.Builder now = status.status(term.nowMillis())
                 .setUrl(services.repositories().url())
                 .setIntervalMillis(services.interval().toMillis())
-                .setRetentionMillis(services.retention().toMillis())
+                .setRetentionMillis(services.retention().get().toMillis())
                 .addAllErasures(BackupCodec.row(state).getErasuresList())
                 .addAllDependencies(dependencies.found());
         if (state.current() != 0) {

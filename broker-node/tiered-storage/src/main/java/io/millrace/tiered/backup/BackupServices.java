@@ -5,18 +5,22 @@ import io.millrace.tiered.repository.Repositories;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
  * What the coordination of backups uses.
  *
+ * @param retention of restore points, as the status shows it
+ * @param expiry the age at which restore points are deleted now, which is at least the retention
  * @param lateWrites how long after its request an object can still appear in the store
  */
 public record BackupServices(
         Repositories repositories,
         Router router,
         Duration interval,
-        Duration retention,
+        Supplier<Duration> retention,
+        Supplier<Duration> expiry,
         Duration verifyInterval,
         Duration lateWrites,
         RandomGenerator random,

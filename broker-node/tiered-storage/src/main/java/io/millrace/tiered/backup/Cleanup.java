@@ -61,7 +61,7 @@ record Cleanup(
             return;
         }
         long now = term.nowMillis();
-        long retainedFrom = now - services.retention().toMillis();
+        long retainedFrom = now - services.expiry().get().toMillis();
         ManifestId oldest = CollectionRules.oldestKept(points, keptLast, retainedFrom, repository::shardMillis);
         ManifestId old =
                 CollectionRules.oldestKept(points, keptLast, now - REPACK_AGE.toMillis(), repository::shardMillis);

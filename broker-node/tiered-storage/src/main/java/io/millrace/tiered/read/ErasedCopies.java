@@ -11,13 +11,14 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * Finds out how long the object store keeps a record that is erased now. Thread safe; blocks.
  *
  * @param retention of restore points
  */
-public record ErasedCopies(Repositories repositories, Duration retention, InstantSource clock) {
+public record ErasedCopies(Repositories repositories, Supplier<Duration> retention, InstantSource clock) {
     /** Three cleanups select the packs, confirm that they were replaced, and delete them. */
     private static final Duration MAX_CLEANUPS = Duration.ofHours(3);
 
@@ -41,9 +42,10 @@ public record ErasedCopies(Repositories repositories, Duration retention, Instan
         } catch (ObjectStoreException e) {
             keptBy.add("the object store, which cannot be read: " + e.getMessage());
         }
-        long cleanups = Math.min(MAX_CLEANUPS.toMillis(), retention.toMillis() / 2 * 3);
+        long retentionMillis = retention.get().toMillis();
+        long cleanups = Math.min(MAX_CLEANUPS.toMillis(), retentionMillis / 2 * 3);
         return ErasedBackups.newBuilder()
-                .setUntilMillis(clock.millis() + retention.toMillis() + cleanups)
+                .setUntilMillis(clock.millis() + retentionMillis + cleanups)
                 .addAllKeptBy(keptBy)
                 .build();
     }

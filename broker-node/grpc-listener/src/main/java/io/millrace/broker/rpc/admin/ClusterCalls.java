@@ -23,6 +23,7 @@ import io.millrace.broker.placement.Move;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Gate;
+import io.millrace.broker.settings.ClusterSettings;
 import io.millrace.common.Faults;
 import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.CanStopBrokerRequest;
@@ -52,6 +53,7 @@ public final class ClusterCalls {
 
     private final MetadataShard metadata;
     private final Partitions partitions;
+    private final ClusterSettings settings;
     private final ClusterHealth health;
     private final BrokerChanges brokerChanges;
     private final StopCheck stopCheck;
@@ -70,6 +72,7 @@ public final class ClusterCalls {
             LongSupplier nanos) {
         this.metadata = core.metadata();
         this.partitions = core.partitions();
+        this.settings = core.settings();
         this.health = health;
         this.brokerChanges = brokerChanges;
         this.stopCheck = StopCheck.of(partitions, health, nanos);
@@ -101,6 +104,12 @@ public final class ClusterCalls {
             if (request.getWithHealth()) {
                 response.setTolerance(LossTolerance.of(image, view).encode());
             }
+        }
+        if (Callers.current().may(Operation.DESCRIBE_CONFIGS, Resource.CLUSTER)) {
+            settings.differences()
+                    .forEach(one -> response.addSettingDifferencesBuilder()
+                            .setKey(one.key())
+                            .setMessage(one.message()));
         }
         return response.setFormats(image.formats())
                 .setNowMillis(wallClock.millis())

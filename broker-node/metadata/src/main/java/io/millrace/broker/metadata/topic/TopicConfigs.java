@@ -2,10 +2,12 @@ package io.millrace.broker.metadata.topic;
 
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicConfig;
+import io.millrace.broker.settings.ClusterSettings;
 import io.millrace.replication.state.Retention;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,16 +19,40 @@ public final class TopicConfigs {
     private static final int MAX_KNOWN = 1_000;
 
     private final int maxBatchBytes;
-    private final Retention retention;
+    private final Supplier<Retention> retention;
+    private final Supplier<Retention> deleting;
     private final boolean offloads;
-    private final ConcurrentMap<Map<String, String>, TopicConfig> known = new ConcurrentHashMap<>();
+    private volatile Cache cache;
+
+    /** The effective settings that follow from one default retention. */
+    private record Cache(Retention retention, ConcurrentMap<Map<String, String>, TopicConfig> known) {
+        Cache(Retention retention) {
+            this(retention, new ConcurrentHashMap<>());
+        }
+    }
 
     /**
      * @param maxBatchBytes upper limit for all topics
-     * @param retention of topics without a setting for it
-     * @param offloads likewise
+     * @param cluster has the retention of topics without a setting for it
+     * @param offloads applies to topics without a setting for it
      */
+    public TopicConfigs(int maxBatchBytes, ClusterSettings cluster, boolean offloads) {
+        this(
+                maxBatchBytes,
+                () -> cluster.retention().topics(),
+                () -> cluster.forDeletion().topics(),
+                offloads);
+    }
+
+    /** Creates the settings with a default retention that never changes. */
     public TopicConfigs(int maxBatchBytes, Retention retention, boolean offloads) {
+        this(maxBatchBytes, () -> retention, () -> retention, offloads);
+    }
+
+    private TopicConfigs(
+            int maxBatchBytes, Supplier<Retention> retention, Supplier<Retention> deleting, boolean offloads) {
+        this.deleting = deleting;
+        this.cache = new Cache(retention.get());
         this.maxBatchBytes = maxBatchBytes;
         this.retention = retention;
         this.offloads = offloads;
@@ -38,6 +64,21 @@ public final class TopicConfigs {
     }
 
     public TopicConfig of(Topic topic) {
+        return of(topic, cache());
+    }
+
+    private Cache cache() {
+        Cache found = cache;
+        Retention now = retention.get();
+        if (!found.retention().equals(now)) {
+            found = new Cache(now);
+            cache = found;
+        }
+        return found;
+    }
+
+    private TopicConfig of(Topic topic, Cache cached) {
+        Map<Map<String, String>, TopicConfig> known = cached.known();
         TopicConfig found = known.get(topic.config());
         if (found != null) {
             return found;
@@ -45,7 +86,7 @@ public final class TopicConfigs {
         if (known.size() >= MAX_KNOWN) {
             known.clear();
         }
-        TopicConfig effective = TopicConfig.effective(topic.config(), maxBatchBytes, retention, offloads);
+        TopicConfig effective = TopicConfig.effective(topic.config(), maxBatchBytes, cached.retention(), offloads);
         known.put(topic.config(), effective);
         return effective;
     }
@@ -57,17 +98,24 @@ public final class TopicConfigs {
 
     /** Returns the settings of a topic for which nothing is set. */
     public TopicConfig defaults() {
-        return TopicConfig.effective(Map.of(), maxBatchBytes, retention, offloads);
+        return TopicConfig.effective(Map.of(), maxBatchBytes, retention.get(), offloads);
     }
 
     /**
-     * Nothing expires during a restore, since the positions and queues that pin records are written after them.
+     * Returns the limits by which records expire now. Nothing expires during a restore, since the positions and queues
+     * that pin records are written after them. Nothing expires by a default that the cluster has not compared yet.
      *
      * @param topic null: the metadata does not contain it, and its records are kept
      */
     public Retention retention(@Nullable Topic topic) {
-        return topic == null || topic.isRestoring()
-                ? Retention.FOREVER
-                : of(topic).retention();
+        if (topic == null || topic.isRestoring()) {
+            return Retention.FOREVER;
+        }
+        Retention defaults = deleting.get();
+        Cache cached = cache();
+        TopicConfig config = defaults.equals(cached.retention())
+                ? of(topic, cached)
+                : TopicConfig.effective(topic.config(), maxBatchBytes, defaults, offloads);
+        return config.retention();
     }
 }

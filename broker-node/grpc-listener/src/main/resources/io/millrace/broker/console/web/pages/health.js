@@ -55,6 +55,9 @@ export const clusterFindings = (cluster, metrics) => [
   ...cluster.problemDetails.flatMap(({ code, message, broker }) =>
     report(true, href(broker === undefined ? ['brokers'] : ['broker', broker]), message, ADVICE[code], 'bad'),
   ),
+  ...cluster.settingDifferences.flatMap(({ message }) =>
+    report(true, href(['brokers']), `The setting ${message}.`, 'Set the same value on all brokers, and restart the changed brokers.'),
+  ),
   ...report(
     metrics.last('disk.full') > 0,
     href(['brokers']),
