@@ -11,7 +11,7 @@ import java.util.function.IntFunction;
 /**
  * A pool of the arrays that {@link OneCopy} reads messages into. Thread safe. Reuse is faster than allocation: the
  * system must find the memory of a new array of megabytes, and the JVM must clear it, which takes longer than to fill
- * the array. The unused arrays of the pool take at most a sixteenth of the heap.
+ * the array.
  */
 public final class MessageArrays implements IntFunction<byte[]> {
     /** The minimum length of a pooled array; smaller arrays are cheap to allocate. */
@@ -22,7 +22,7 @@ public final class MessageArrays implements IntFunction<byte[]> {
 
     private static final int MOST = 16;
 
-    private final long mostBytes = Runtime.getRuntime().maxMemory() / 16;
+    private final long mostBytes;
     private final ReentrantLock lock = new ReentrantLock();
 
     @GuardedBy("lock")
@@ -30,6 +30,16 @@ public final class MessageArrays implements IntFunction<byte[]> {
 
     @GuardedBy("lock")
     private long freeBytes;
+
+    /** Creates the pool of a client, whose unused arrays take at most a sixteenth of the heap. */
+    public MessageArrays() {
+        this(Runtime.getRuntime().maxMemory() / 16);
+    }
+
+    /** @param mostBytes the limit of the unused arrays */
+    public MessageArrays(long mostBytes) {
+        this.mostBytes = mostBytes;
+    }
 
     /**
      * Returns an array of at least this length. The garbage collector reclaims an array that the caller does not give

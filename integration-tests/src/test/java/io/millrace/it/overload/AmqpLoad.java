@@ -99,7 +99,7 @@ public final class AmqpLoad implements AutoCloseable {
         }
     }
 
-    private static AmqpFrames login(LoadTarget target, String user) {
+    static AmqpFrames login(LoadTarget target, String user) {
         String password = target.token();
         return password == null ? new AmqpFrames().login("guest", "guest") : new AmqpFrames().login(user, password);
     }
@@ -228,12 +228,13 @@ public final class AmqpLoad implements AutoCloseable {
     }
 
     /** A connection with blocking calls. */
-    private static final class Client implements AutoCloseable {
+    static final class Client implements AutoCloseable {
         static final int CONNECTION_CLOSE = 10 << 16 | 50;
         static final int CHANNEL_OPEN_OK = 20 << 16 | 11;
         static final int CHANNEL_CLOSE = 20 << 16 | 40;
         static final int DECLARE_OK = 50 << 16 | 11;
         static final int BIND_OK = 50 << 16 | 21;
+        static final int QOS_OK = 60 << 16 | 11;
         static final int CONSUME_OK = 60 << 16 | 21;
         static final int DELIVER = 60 << 16 | 60;
         static final int ACK = 60 << 16 | 80;

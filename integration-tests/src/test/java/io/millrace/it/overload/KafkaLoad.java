@@ -160,7 +160,7 @@ public final class KafkaLoad implements AutoCloseable {
         return request;
     }
 
-    private static JoinGroupRequestData join() {
+    static JoinGroupRequestData join() {
         JoinGroupRequestData request = new JoinGroupRequestData()
                 .setGroupId("load")
                 .setProtocolType("consumer")
@@ -180,7 +180,7 @@ public final class KafkaLoad implements AutoCloseable {
                                 Collections.nCopies(repeats, new FetchPartition().setPartitionMaxBytes(50 * MIB)))));
     }
 
-    private static ByteBuf frame(int version, ApiMessage request) {
+    static ByteBuf frame(int version, ApiMessage request) {
         RequestHeaderData header = new RequestHeaderData()
                 .setRequestApiKey(request.apiKey())
                 .setRequestApiVersion((short) version)

@@ -4,7 +4,8 @@ import io.millrace.amqp.state.Quota;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.admission.Admission;
-import io.millrace.broker.admission.Lane;
+import io.millrace.broker.admission.HeapPressure;
+import io.millrace.broker.config.MemoryBudget;
 
 /**
  * The limits on what AMQP clients make the broker hold, beside the messages that {@link Admission} grants.
@@ -22,8 +23,13 @@ record StateLimits(Quota sessions, Quota unacked, Quota transactions, Quota repl
     static final int UNACKED_BYTES = 384;
 
     static StateLimits of(Admission admission) {
-        long bytes = admission.limitBytes(Lane.APPEND);
-        return new StateLimits(new Quota(bytes), new Quota(bytes), new Quota(bytes / 2), new Quota(bytes / 4));
+        MemoryBudget.Lanes sizes = admission.sizes();
+        HeapPressure pressure = admission.pressure();
+        return new StateLimits(
+                new Quota(sizes.amqpSessionBytes(), pressure),
+                new Quota(sizes.amqpUnackedBytes(), pressure),
+                new Quota(sizes.amqpTransactionBytes(), pressure),
+                new Quota(sizes.amqpReplyBytes(), pressure));
     }
 
     long usedBytes() {

@@ -1,6 +1,7 @@
 package io.millrace.amqp.state;
 
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.HeapPressure;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -15,14 +16,16 @@ public final class Quota {
     private static final int MAX_SHARE = 4;
 
     private final AtomicLong usedBytes = new AtomicLong();
-    private final long limitBytes;
+    private final long maxBytes;
+    private final HeapPressure pressure;
 
-    public Quota(long limitBytes) {
-        this.limitBytes = limitBytes;
+    public Quota(long maxBytes, HeapPressure pressure) {
+        this.maxBytes = maxBytes;
+        this.pressure = pressure;
     }
 
     public long limitBytes() {
-        return limitBytes;
+        return pressure.limit(maxBytes, usedBytes.get());
     }
 
     public long usedBytes() {
@@ -40,7 +43,7 @@ public final class Quota {
         /** Adds memory if it fits. An item of any size fits into an unused quota. */
         public boolean tryAdd(long more) {
             long total = usedBytes.addAndGet(more);
-            if (total > limitBytes && total > more && bytes + more > ALLOWANCE_BYTES) {
+            if (total > limitBytes() && total > more && bytes + more > ALLOWANCE_BYTES) {
                 usedBytes.addAndGet(-more);
                 return false;
             }
@@ -55,7 +58,7 @@ public final class Quota {
         }
 
         public boolean hasRoom() {
-            return bytes < ALLOWANCE_BYTES || bytes < MAX_SHARE * (limitBytes - usedBytes.get());
+            return bytes < ALLOWANCE_BYTES || bytes < MAX_SHARE * (limitBytes() - usedBytes.get());
         }
 
         public long bytes() {

@@ -38,7 +38,6 @@ public record GroupCore(
     /**
      * @param thread owns the states of all groups, and runs by {@code time}
      * @param blocking runs calls to other shards
-     * @param bytesInFlight the value of {@code limits.bytes-in-flight}
      */
     public static GroupCore of(
             Partitions partitions,
@@ -49,14 +48,13 @@ public record GroupCore(
             CoordinatorThread thread,
             LocalShards shards,
             Executor blocking,
-            long bytesInFlight,
+            GroupMemory memory,
             Time time,
             LongSupplier nanos,
             RandomGenerator random) {
         LedPositions led = new LedPositions(partitions, fetches, nanos);
         GroupPositions positions = new GroupPositions(commands, new PositionCalls(commands.router(), led), blocking);
         ClassicLink link = new ClassicLink(nanos);
-        GroupMemory memory = new GroupMemory(bytesInFlight, nanos);
         GroupCoordinator coordinator = new GroupCoordinator(
                 partitions, commands, positions, link, memory, thread, shards, SESSION_TIMEOUT.toNanos(), random);
         coordinator.start();

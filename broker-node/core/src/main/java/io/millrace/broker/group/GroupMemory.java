@@ -3,6 +3,7 @@ package io.millrace.broker.group;
 import com.google.common.collect.MapMaker;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.HeapPressure;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
@@ -22,14 +23,14 @@ import org.slf4j.LoggerFactory;
 public final class GroupMemory {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMemory.class);
 
-    private static final long MIN_BYTES = 16 << 20;
     private static final long RESERVE_BYTES_PER_CONNECTION = 16 << 10;
     private static final long WARN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** The longest session while memory is short, and how long it counts as short after a refusal. */
     private static final long SHORT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private final long maxBytes;
+    private final long budgetBytes;
+    private final HeapPressure pressure;
     private final LongSupplier nanos;
     private final Object lock = new Object();
 
@@ -59,7 +60,7 @@ public final class GroupMemory {
         public void settle(long actualBytes) {
             synchronized (lock) {
                 usedBytes += actualBytes - bytes;
-                if (usedBytes < maxBytes / 2 && !reserved.isEmpty()) {
+                if (usedBytes < maxBytes() / 2 && !reserved.isEmpty()) {
                     reserved.clear();
                 }
             }
@@ -69,18 +70,23 @@ public final class GroupMemory {
         /** Returns how long a member may be silent, whatever its session timeout; {@link Long#MAX_VALUE}: no limit. */
         public long maxSessionNanos() {
             synchronized (lock) {
-                boolean isShort = usedBytes > maxBytes / 2 && nanos.getAsLong() - refusedAt < SHORT_NANOS;
+                boolean isShort = usedBytes > maxBytes() / 2 && nanos.getAsLong() - refusedAt < SHORT_NANOS;
                 return isShort ? SHORT_NANOS : Long.MAX_VALUE;
             }
         }
     }
 
-    /** @param bytesInFlight the value of {@code limits.bytes-in-flight}; members may occupy half as much */
-    GroupMemory(long bytesInFlight, LongSupplier nanos) {
-        this.maxBytes = Math.max(MIN_BYTES, bytesInFlight / 2);
+    public GroupMemory(long budgetBytes, HeapPressure pressure, LongSupplier nanos) {
+        this.budgetBytes = budgetBytes;
+        this.pressure = pressure;
         this.nanos = nanos;
         this.warnedAt = nanos.getAsLong() - WARN_NANOS;
         this.refusedAt = nanos.getAsLong() - SHORT_NANOS;
+    }
+
+    @GuardedBy("lock")
+    private long maxBytes() {
+        return pressure.limit(budgetBytes, usedBytes);
     }
 
     public Account open() {
@@ -99,7 +105,7 @@ public final class GroupMemory {
             return;
         }
         synchronized (lock) {
-            if (waitingBytes > 0 && waitingBytes + bytes > maxBytes / 2) {
+            if (waitingBytes > 0 && waitingBytes + bytes > maxBytes() / 2) {
                 throw Faults.failed(ErrorCode.OVERLOADED, "", "Too many large group requests are pending. Try again.");
             }
             waitingBytes += bytes;
@@ -119,6 +125,7 @@ public final class GroupMemory {
      */
     public void admit(Object connection, long growthBytes, String resource) {
         synchronized (lock) {
+            long maxBytes = maxBytes();
             if (growthBytes <= 0 || usedBytes + growthBytes <= maxBytes - maxBytes / 4) {
                 return;
             }
@@ -130,7 +137,8 @@ public final class GroupMemory {
             refusedAt = nanos.getAsLong();
             String message = "Group members use " + usedBytes + " of " + maxBytes + " bytes of memory on this broker,"
                     + " and the request needs " + growthBytes
-                    + " more. Stop unused members, or increase limits.bytes-in-flight.";
+                    + " more. Stop unused members, or increase "
+                    + (pressure.isHigh() ? "the heap, which is nearly full." : "limits.bytes-in-flight.");
             if (nanos.getAsLong() - warnedAt >= WARN_NANOS) {
                 warnedAt = nanos.getAsLong();
                 LOG.warn("Rejected a request for {}: {}", resource, message);

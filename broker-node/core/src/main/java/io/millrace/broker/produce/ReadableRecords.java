@@ -1,5 +1,6 @@
 package io.millrace.broker.produce;
 
+import io.millrace.broker.config.ThisJvm;
 import io.millrace.error.ErrorCode;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchReader;
@@ -18,7 +19,7 @@ public final class ReadableRecords {
      * The memory that a reader of a snappy batch may need. Each reader holds a whole block on the heap beside its
      * records, and librdkafka writes a batch as one block.
      */
-    private static final long SNAPPY_READER_BYTES = Runtime.getRuntime().maxMemory() / 8;
+    private static final long SNAPPY_READER_BYTES = ThisJvm.memory().largestBlockBytes();
 
     private ReadableRecords() {}
 

@@ -97,7 +97,7 @@ public final class QueueDispatch {
                 thread,
                 loader,
                 new CacheMemory(loader.admission()),
-                new FeedMemory(memory),
+                new FeedMemory(memory, loader.admission().pressure()),
                 suspended::contains,
                 stalls::increment,
                 this::forget);

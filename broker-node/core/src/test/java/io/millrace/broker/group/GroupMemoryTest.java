@@ -3,6 +3,7 @@ package io.millrace.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.millrace.broker.admission.HeapPressure;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -10,7 +11,7 @@ import org.junit.jupiter.api.Test;
 final class GroupMemoryTest {
     private static final int MIB = 1 << 20;
 
-    private final GroupMemory memory = new GroupMemory(32 * MIB, () -> 0);
+    private final GroupMemory memory = new GroupMemory(16 * MIB, new HeapPressure(), () -> 0);
 
     @Test
     void largeRequestsThatWaitAreLimited() {

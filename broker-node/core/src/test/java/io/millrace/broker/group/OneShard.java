@@ -1,6 +1,7 @@
 package io.millrace.broker.group;
 
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.HeapPressure;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.fetch.Fetches;
@@ -96,7 +97,7 @@ final class OneShard implements AutoCloseable {
                 new CoordinatorThread(thread, time, System::nanoTime),
                 new LocalShards(() -> List.of(led)),
                 Runnable::run,
-                0,
+                new GroupMemory(16 << 20, new HeapPressure(), System::nanoTime),
                 time,
                 System::nanoTime,
                 new Random(2));

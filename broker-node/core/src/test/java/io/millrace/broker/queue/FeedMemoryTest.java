@@ -3,6 +3,7 @@ package io.millrace.broker.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.admission.HeapPressure;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.queue.QueueRig.Hands;
 import io.millrace.broker.queue.state.FeedMemory;
@@ -159,7 +160,7 @@ final class FeedMemoryTest {
 
     @Test
     void noQueueTakesAllMemory() {
-        FeedMemory memory = new FeedMemory(new FeedMemory.Limits(5_000, 10_000, 1, RESERVE));
+        FeedMemory memory = new FeedMemory(new FeedMemory.Limits(5_000, 10_000, 1, RESERVE), new HeapPressure());
         FeedMemory.Account greedy = memory.newAccount();
         FeedMemory.Account other = memory.newAccount();
         long before = other.roomAhead();

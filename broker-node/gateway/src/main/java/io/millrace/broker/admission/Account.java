@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,6 +26,7 @@ final class Account {
 
     private final long limitBytes;
     private final HugeGrants huge;
+    private final BooleanSupplier isShrunk;
     private final Share small;
     private final Share medium;
     private final Share large;
@@ -63,7 +65,9 @@ final class Account {
         }
     }
 
-    Account(long limitBytes, Duration stallTime, HugeGrants huge) {
+    /** @param isShrunk whether medium and large grants are limited to a fraction of their reserves now */
+    Account(long limitBytes, Duration stallTime, HugeGrants huge, BooleanSupplier isShrunk) {
+        this.isShrunk = isShrunk;
         this.huge = huge;
         this.limitBytes = limitBytes;
         this.stalls = new StallDetector(stallTime);
@@ -260,6 +264,9 @@ final class Account {
 
     private long room(Size size) {
         Share own = share(size);
+        if (size != Size.SMALL && isShrunk.getAsBoolean()) {
+            return own.reserve / HeapPressure.DIVISOR - own.used;
+        }
         long available = limitBytes;
         for (Share other : shares) {
             if (other != own) {

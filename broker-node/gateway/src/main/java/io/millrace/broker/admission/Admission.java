@@ -1,6 +1,7 @@
 package io.millrace.broker.admission;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.config.MemoryBudget;
 import io.millrace.broker.metadata.quota.QuotaEntity;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.quota.QuotaManager;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
@@ -50,12 +52,14 @@ public final class Admission {
 
     private static final Duration AWAIT_TIMEOUT = Duration.ofSeconds(10);
 
-    /** Each partition of a fetch session has a watch, and a shard must have watches left for other fetches. */
-    private static final long MAX_SESSION_BYTES = 48 << 20;
+    /** The lanes that shrink while the heap is nearly full. They are on the heap, and no cache keeps their memory. */
+    private static final Set<Lane> SHRINKING = Set.of(Lane.APPEND, Lane.FORWARD, Lane.PARSED);
 
     private final Map<Lane, Account> accounts = new EnumMap<>(Lane.class);
     private final LongAdder disconnects = new LongAdder();
     private final QuotaManager quotas;
+    private final MemoryBudget.Lanes sizes;
+    private final HeapPressure pressure = new HeapPressure();
 
     /** Creates an admission without quotas. */
     public Admission(long bytesInFlight, long queueBytes, Duration stallTime) {
@@ -63,29 +67,38 @@ public final class Admission {
     }
 
     /**
-     * @param bytesInFlight for complete requests and for responses, half each. Incomplete requests get as much as
-     *     complete ones, and parsed forms half as much
-     * @param queueBytes for the records that queues load and for their deliveries, half each
+     * The first two parameters are those of {@link MemoryBudget.Lanes}.
+     *
      * @param stallTime for which a client may keep memory that others wait for
      */
     public Admission(long bytesInFlight, long queueBytes, Duration stallTime, QuotaManager quotas) {
         this.quotas = quotas;
+        this.sizes = new MemoryBudget.Lanes(bytesInFlight, queueBytes);
         // Only these two lanes take turns: a holder of another one may have to wait for them.
         HugeGrants shared = new HugeGrants();
         for (Lane lane : Lane.values()) {
             long limit = switch (lane) {
-                case RECEIVE, APPEND, FORWARD, FORWARD_READ, READ -> bytesInFlight / 2;
-                case PARSED, FORWARD_RECEIVE -> bytesInFlight / 4;
-                case QUEUE_READ, SOCKET -> queueBytes / 2;
-                case SESSION -> Math.min(bytesInFlight / 4, MAX_SESSION_BYTES);
+                case RECEIVE, APPEND, FORWARD, FORWARD_READ, READ -> sizes.fullBytes();
+                case PARSED, FORWARD_RECEIVE -> sizes.halfBytes();
+                case QUEUE_READ, SOCKET -> sizes.queueLaneBytes();
+                case SESSION -> sizes.fetchSessionBytes();
             };
             accounts.put(
                     lane,
                     new Account(
                             Math.max(1, limit),
                             stallTime,
-                            lane == Lane.APPEND || lane == Lane.READ ? shared : new HugeGrants()));
+                            lane == Lane.APPEND || lane == Lane.READ ? shared : new HugeGrants(),
+                            SHRINKING.contains(lane) ? pressure::isHigh : () -> false));
         }
+    }
+
+    public MemoryBudget.Lanes sizes() {
+        return sizes;
+    }
+
+    public HeapPressure pressure() {
+        return pressure;
     }
 
     /** Returns the quotas of a caller. */

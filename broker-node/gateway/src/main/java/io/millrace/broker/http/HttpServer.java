@@ -3,6 +3,7 @@ package io.millrace.broker.http;
 import com.google.protobuf.ByteString;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.buffer.ConnectionBuffers;
+import io.millrace.broker.config.ThisJvm;
 import io.millrace.broker.net.ClientPort;
 import io.millrace.broker.net.ConnectionLimit;
 import io.millrace.broker.net.PendingLogins;
@@ -78,7 +79,10 @@ public final class HttpServer implements AutoCloseable {
         EventLoopGroup thread =
                 new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
         ConnectionBuffers buffers = new ConnectionBuffers(
-                Runtime.getRuntime().maxMemory() / 16, 2 * Admission.SMALL_BYTES, patience, thread.ticker()::nanoTime);
+                ThisJvm.memory().connectionBufferBytes(),
+                2 * Admission.SMALL_BYTES,
+                patience,
+                thread.ticker()::nanoTime);
         HttpDecoderConfig decoding = new HttpDecoderConfig()
                 .setMaxInitialLineLength(MAX_LINE_BYTES)
                 .setMaxHeaderSize(MAX_HEADER_BYTES)

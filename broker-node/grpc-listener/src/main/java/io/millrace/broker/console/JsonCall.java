@@ -15,6 +15,7 @@ import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.buffer.ConnectionBuffers;
+import io.millrace.broker.config.ThisJvm;
 import io.millrace.broker.forward.Origin;
 import io.millrace.broker.http.HttpCall;
 import io.millrace.common.Faults;
@@ -52,7 +53,7 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
 
     /** The largest response. Its copies must fit into the heap beside those of the read that produced it. */
     private static final int MAX_RESPONSE_BYTES =
-            (int) Math.min(64 << 20, Runtime.getRuntime().maxMemory() / 8);
+            (int) Math.min(64 << 20, ThisJvm.memory().largestBlockBytes());
 
     private final HttpCall exchange;
     private final JsonCalls.Method method;

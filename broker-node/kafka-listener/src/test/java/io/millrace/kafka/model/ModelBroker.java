@@ -4,6 +4,7 @@ import static io.millrace.testing.Simulation.MICROS;
 
 import com.google.common.primitives.Primitives;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.admission.HeapPressure;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.config.BrokerConfig;
@@ -13,6 +14,7 @@ import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.group.GroupCore;
+import io.millrace.broker.group.GroupMemory;
 import io.millrace.broker.login.ClientLogins;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.metadata.image.ClusterImage;
@@ -174,7 +176,7 @@ final class ModelBroker {
                 coordinatorThread(),
                 shards,
                 node.pool(),
-                0,
+                new GroupMemory(16 << 20, new HeapPressure(), node),
                 time,
                 node,
                 random);

@@ -53,6 +53,10 @@ public record BrokerConfig(
         }
     }
 
+    public MemoryBudget memory() {
+        return new MemoryBudget(machine.heapBytes(), limits.bytesInFlight());
+    }
+
     private static void checkPorts(int grpcPort, int httpPort, Peers peers) {
         Set<Integer> used = new HashSet<>();
         for (int port : new int[] {

@@ -211,7 +211,7 @@ public final class ConfigLoader {
                         Math.toIntExact(value(Settings.MAX_RESPONSE_BYTES)),
                         valueOrComputed(
                                 Settings.BYTES_IN_FLIGHT,
-                                Math.max(16L << 20, Math.min(machine.heapBytes() / 5, spareHeapThird()))),
+                                MemoryBudget.ofHeap(machine.heapBytes()).bytesInFlight()),
                         value(Settings.MAX_CALLS),
                         value(Settings.MAX_PARTITIONS),
                         value(Settings.CONNECTIONS),
@@ -277,7 +277,8 @@ public final class ConfigLoader {
                 value(Settings.KAFKA_CREATE_TOPICS),
                 value(Settings.KAFKA_IDLE_TIME),
                 Math.toIntExact(valueOrComputed(
-                        Settings.KAFKA_MAX_REQUEST_BYTES, Math.min(100L << 20, Math.max(1L << 20, spareHeapThird())))),
+                        Settings.KAFKA_MAX_REQUEST_BYTES,
+                        Math.min(100L << 20, Math.max(1L << 20, MemoryBudget.spareThird(machine.heapBytes()))))),
                 valueOrComputed(Settings.KAFKA_THREADS, machine.listenerThreads()),
                 new BrokerConfig.KafkaGroups(
                         value(Settings.KAFKA_GROUP_MAX_MEMBERS), value(Settings.KAFKA_GROUP_INITIAL_DELAY)),
@@ -299,11 +300,6 @@ public final class ConfigLoader {
         }
         // Brokers on free ports, such as those of tests, have clients that know them: the usual port stays free.
         return hasUsual && value(Settings.LISTEN_PORT) != 0 ? ProtocolPort.usual(usual) : ProtocolPort.NONE;
-    }
-
-    /** Returns a third of the heap that is left beside the broker's own objects and a few messages of the maximum size. */
-    private long spareHeapThird() {
-        return (machine.heapBytes() - (160L << 20)) / 3;
     }
 
     private BrokerConfig.Amqp amqp() {

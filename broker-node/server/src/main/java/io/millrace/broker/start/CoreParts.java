@@ -1,16 +1,20 @@
 package io.millrace.broker.start;
 
 import io.millrace.broker.admission.Admission;
+import io.millrace.broker.admission.HeapPressure;
 import io.millrace.broker.clean.BackupErasures;
 import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.clean.OwnErasures;
 import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.config.MemoryBudget;
+import io.millrace.broker.config.ThisJvm;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fetch.Fetches;
 import io.millrace.broker.fetch.ReadResources;
 import io.millrace.broker.group.GroupCore;
+import io.millrace.broker.group.GroupMemory;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.host.ShardTimes;
 import io.millrace.broker.lifecycle.Changes;
@@ -68,6 +72,7 @@ import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -190,7 +195,7 @@ public record CoreParts(
                 new CoordinatorThread(groupThread, environment.time(), nanos),
                 localShards,
                 groupCalls,
-                limits.bytesInFlight(),
+                new GroupMemory(config.memory().groupMemberBytes(), admission.pressure(), nanos),
                 environment.time(),
                 nanos,
                 environment.random());
@@ -347,11 +352,24 @@ public record CoreParts(
     }
 
     private static Admission admission(Host host, QuotaManager quotas, PeriodicTasks tasks) {
-        BrokerConfig.Limits limits = host.config().limits();
-        // An eighth of the heap for each of the two lanes, if limits.bytes-in-flight has its default.
-        long queueBytes = limits.bytesInFlight() * 5 / 4;
-        Admission admission = new Admission(limits.bytesInFlight(), queueBytes, limits.stallTime(), quotas);
+        MemoryBudget budget = host.config().memory();
+        Admission admission = new Admission(
+                budget.bytesInFlight(),
+                budget.lanes().queueBytes(),
+                host.config().limits().stallTime(),
+                quotas);
         tasks.every("admission", Admission.TICK, admission::tick);
+        HeapPressure pressure = admission.pressure();
+        host.metrics()
+                .gauge(
+                        "millrace.heap.pressure",
+                        "1 while the heap is nearly full, and memory limits are lowered",
+                        () -> pressure.isHigh() ? 1 : 0);
+        // An embedded broker that was sized for a part of the heap leaves the collections to its program.
+        if (budget.heapBytes() == ThisJvm.memory().heapBytes()) {
+            DoubleSupplier usage = ThisJvm.oldGenerationUsage();
+            tasks.every("heap-pressure", Admission.TICK, () -> pressure.check(usage, System::gc));
+        }
         return admission;
     }
 

@@ -26,7 +26,7 @@ public final class SchemaParts {
         SchemaRegistry registry = new SchemaRegistry(
                 built.core(),
                 built.router(),
-                host.config().machine().heapBytes() / 8,
+                host.config().memory().schemaBytes(),
                 sharedPool(host, "schemas", REQUEST_THREADS),
                 readers);
         registry.publish(host.metrics());

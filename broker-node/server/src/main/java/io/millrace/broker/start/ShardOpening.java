@@ -36,7 +36,6 @@ final class ShardOpening {
     /** Heap that an entry of a Raft log uses once it is no longer among the newest. */
     private static final int ENTRY_BYTES = 250;
 
-    private static final int HEAP_PART = 8;
     private static final Duration CPU_SAMPLE_INTERVAL = Duration.ofMillis(500);
 
     private final Host host;
@@ -105,7 +104,7 @@ final class ShardOpening {
         return new RatisConfig.Retained(
                 host.config().copies().retainedEntries(),
                 host.config().copies().retainedBytes(),
-                Runtime.getRuntime().maxMemory() / HEAP_PART / ENTRY_BYTES);
+                host.config().memory().retainedEntryBytes() / ENTRY_BYTES);
     }
 
     private OpenShards.Settings settings() {

@@ -2,6 +2,7 @@ package io.millrace.broker.start;
 
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.Machine;
+import io.millrace.broker.config.MemoryBudget;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,6 +32,13 @@ final class SizeSummary {
                 machine.indexThreads(),
                 config.kafka().threads(),
                 machine.listenerThreads());
+        MemoryBudget memory = config.memory();
+        LOG.info(
+                "Memory limits in a heap of {} MiB: {} MiB for the state of clients, {} MiB for requests, {} MiB for caches",
+                memory.heapBytes() >> 20,
+                memory.stateBytes() >> 20,
+                memory.requestBytes() >> 20,
+                memory.cacheBytes() >> 20);
         if (!machine.hasRoomFor(replicas)) {
             LOG.warn(
                     "The broker may run out of memory under load: only {} MiB of direct memory are available for its"

@@ -13,9 +13,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The step that opens the object store, from which the shards read their offloaded blocks. It sends no request. */
 public record StoreAccess(Repositories repositories, RemoteReadBuffer buffer) {
-    /** The read buffer has this fraction of the heap. */
-    private static final int HEAP_PART = 16;
-
     /** Returns null if the broker has no object store. */
     public static @Nullable StoreAccess open(Host host) {
         StoreSettings settings = host.config().backup().store();
@@ -31,7 +28,7 @@ public record StoreAccess(Repositories repositories, RemoteReadBuffer buffer) {
                 repositories,
                 new RemoteReadBuffer(
                         StoredBlocks.of(repositories),
-                        Runtime.getRuntime().maxMemory() / HEAP_PART,
+                        host.config().memory().offloadedBlockBytes(),
                         host.parts().pool("remote-reads", RemoteReadBuffer.THREADS),
                         host.nanos()));
     }

@@ -1,6 +1,8 @@
 package io.millrace.broker.queue.state;
 
 import com.google.common.primitives.Ints;
+import io.millrace.broker.admission.HeapPressure;
+import io.millrace.broker.config.MemoryBudget;
 
 /**
  * The heap that the feeds of a broker share. It is counted in entries: a record, a key, a row and a lease take one each.
@@ -17,6 +19,7 @@ public final class FeedMemory {
     private static final int FEED_BYTES = 6 << 10;
 
     private final Limits limits;
+    private final HeapPressure pressure;
     private long entries;
     private int feeds;
     private long partitions;
@@ -26,15 +29,20 @@ public final class FeedMemory {
      * @param reserve each feed may have this many records, and each queue this many feeds, whatever the others have
      */
     public record Limits(long aheadEntries, long entries, int feeds, int reserve) {
-        /** Allows a sixth of the heap for entries, and a quarter for the feeds themselves. */
         public static Limits ofHeap(long bytes) {
-            long entries = bytes / 6 / ENTRY_BYTES;
-            return new Limits(entries / 2, entries, Ints.saturatedCast(bytes / 4 / FEED_BYTES), 16);
+            MemoryBudget budget = MemoryBudget.ofHeap(bytes);
+            long entries = budget.feedEntryBytes() / ENTRY_BYTES;
+            return new Limits(entries / 2, entries, Ints.saturatedCast(budget.feedBytes() / FEED_BYTES), 16);
         }
     }
 
-    public FeedMemory(Limits limits) {
+    public FeedMemory(Limits limits, HeapPressure pressure) {
         this.limits = limits;
+        this.pressure = pressure;
+    }
+
+    private long feedLimit() {
+        return pressure.limit(limits.feeds(), feeds);
     }
 
     /** Opens the account of a queue. */
@@ -83,7 +91,7 @@ public final class FeedMemory {
 
         /** A record with a key and a row takes three entries. */
         private long room(long limit) {
-            return (limit - entries - ownEntries / 4) / 3;
+            return (pressure.limit(limit, entries) - entries - ownEntries / 4) / 3;
         }
 
         /** Sets the number of the queue's feeds. */
@@ -100,12 +108,12 @@ public final class FeedMemory {
 
         /** Returns how many of these partitions may have a feed at a time. */
         public int maxFeeds() {
-            long share = (long) ownPartitions * limits.feeds() / Math.max(1, partitions);
+            long share = ownPartitions * feedLimit() / Math.max(1, partitions);
             return (int) Math.min(ownPartitions, Math.max(reserve(), share));
         }
 
         public boolean admitsFeed() {
-            return ownFeeds < maxFeeds() && (ownFeeds < reserve() || feeds < limits.feeds());
+            return ownFeeds < maxFeeds() && (ownFeeds < reserve() || feeds < feedLimit());
         }
     }
 }

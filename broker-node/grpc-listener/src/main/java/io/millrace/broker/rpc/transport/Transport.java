@@ -16,6 +16,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.FairExecutor;
 import io.millrace.broker.buffer.ConnectionBuffers;
+import io.millrace.broker.config.ThisJvm;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.rpc.call.AnswerMemory;
 import io.millrace.broker.rpc.call.Callers;
@@ -64,7 +65,7 @@ public final class Transport implements ServerInterceptor {
 
     final Admission admission;
     final Executor decompression;
-    final MessageArrays arrays = new MessageArrays();
+    final MessageArrays arrays = new MessageArrays(ThisJvm.memory().pooledArrayBytes());
     final LongAdder arrivingBytes = new LongAdder();
 
     private final GrpcSettings settings;
@@ -98,9 +99,9 @@ public final class Transport implements ServerInterceptor {
         this.limits = new Limits(settings.maxBatchBytes() + MESSAGE_OVERHEAD_BYTES, ParsedSize.limitBytes(admission));
         this.threads = new FairExecutor(frontEnd.calls(), MAX_RUNNING_TASKS);
         this.listThreads = new FairExecutor(frontEnd.calls(), MAX_RUNNING_LISTS);
-        long heapBytes = Runtime.getRuntime().maxMemory(); // direct memory has the same limit
-        this.calls = buffers(heapBytes / 16, 2 * Admission.SMALL_BYTES);
-        this.requests = buffers(heapBytes / 16, StreamWindow.INITIAL_BYTES + Admission.SMALL_BYTES);
+        long bufferBytes = ThisJvm.memory().connectionBufferBytes();
+        this.calls = buffers(bufferBytes, 2 * Admission.SMALL_BYTES);
+        this.requests = buffers(bufferBytes, StreamWindow.INITIAL_BYTES + Admission.SMALL_BYTES);
         this.answers = buffers(settings.maxAnswerBytes(), 2 * Admission.SMALL_BYTES);
         byte[] key = new byte[16];
         new SecureRandom().nextBytes(key);
