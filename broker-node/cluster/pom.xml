@@ -36,6 +36,13 @@
       <dependencies>
         <dependency>
           <groupId>io.millrace</groupId>
+          <artifactId>millrace-log-storage</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.millrace</groupId>
           <artifactId>millrace-broker-metadata</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>

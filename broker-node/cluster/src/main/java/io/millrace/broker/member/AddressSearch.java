@@ -6,7 +6,8 @@ import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.Forming;
 import io.millrace.broker.cluster.Member;
 import io.millrace.broker.cluster.Peer;
-import io.millrace.broker.peer.PeerClient;
+import io.millrace.broker.leader.CallClock;
+import io.millrace.broker.peer.Discovery;
 import io.millrace.error.FaultException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -30,9 +30,14 @@ import org.slf4j.LoggerFactory;
  *
  * @param self a member of a cluster
  */
-record AddressSearch(Member self, PeerBook book, PeerClient peers, Executor executor, LongSupplier nanos) {
+record AddressSearch(Member self, PeerBook book, Discovery peers, Executor executor, CallClock clock) {
     private static final Logger LOG = LoggerFactory.getLogger(AddressSearch.class);
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    /** Waits in real time. */
+    AddressSearch(Member self, PeerBook book, Discovery peers, Executor executor, LongSupplier nanos) {
+        this(self, book, peers, executor, (CallClock) nanos::getAsLong);
+    }
 
     /**
      * Queries the seeds and all other likely addresses, and returns the answers.
@@ -71,7 +76,7 @@ record AddressSearch(Member self, PeerBook book, PeerClient peers, Executor exec
     private List<Peer> report(int broker) {
         try {
             BrokerAddresses report =
-                    peers.status(broker, nanos.getAsLong() + ANSWER_NANOS).whereabouts();
+                    peers.status(broker, clock.getAsLong() + ANSWER_NANOS).whereabouts();
             book.learn(report);
             return report.brokers();
         } catch (FaultException e) {
@@ -81,11 +86,11 @@ record AddressSearch(Member self, PeerBook book, PeerClient peers, Executor exec
     }
 
     private List<Forming.Answer> askAll(Collection<Address> addresses) {
-        List<CompletableFuture<Forming.Answer>> asked = addresses.stream()
+        List<Address> others = addresses.stream()
                 .filter(address -> !address.equals(self.peer().address()))
-                .map(address -> CompletableFuture.supplyAsync(() -> query(address), executor))
                 .toList();
-        return asked.stream().map(CompletableFuture::join).toList();
+        return List.copyOf(
+                new Concurrently(executor, clock).call(others, this::query).values());
     }
 
     private Forming.Answer query(Address address) {

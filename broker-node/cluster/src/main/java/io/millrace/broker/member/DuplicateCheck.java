@@ -2,7 +2,10 @@ package io.millrace.broker.member;
 
 import io.millrace.broker.cluster.Forming;
 import io.millrace.broker.cluster.Peer;
-import io.millrace.broker.peer.PeerClient;
+import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.RecoveryChanges;
+import io.millrace.broker.peer.Discovery;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import java.util.concurrent.TimeUnit;
@@ -12,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps a broker's id with the process that has it, as long as that process responds. A copy of a data directory and a
  * delayed message of a former process both look like a broker that has moved. Thread safe.
  */
-record DuplicateCheck(PeerClient peers) {
+record DuplicateCheck(Discovery peers) {
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
@@ -37,6 +40,19 @@ record DuplicateCheck(PeerClient peers) {
 
     private static String resource(Peer broker) {
         return "broker/" + broker.broker();
+    }
+
+    /** Checks a registration against the metadata of its leader, and fails as {@link #require}. */
+    void checkRegistration(ClusterImage image, BrokerEntry registering) {
+        BrokerEntry before = image.brokers().get(registering.id());
+        Peer claimant = registering.peer();
+        // The metadata refuses a former data directory itself.
+        if (before != null
+                && claimant != null
+                && !before.former().contains(claimant.incarnation())
+                && !RecoveryChanges.isFence(before, registering)) {
+            require(before.peer(), claimant);
+        }
     }
 
     /** Fails with BROKER_ID_IN_USE if the id {@link #isTaken}. */

@@ -2,13 +2,11 @@ package io.millrace.broker.member;
 
 import io.millrace.broker.cluster.Address;
 import io.millrace.broker.cluster.Caller;
-import io.millrace.broker.cluster.CertificateAdvice;
 import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.FullDisks;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.Member;
 import io.millrace.broker.cluster.Peer;
-import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.cluster.SilentBrokers;
 import io.millrace.broker.cluster.WallClocks;
 import io.millrace.broker.config.BrokerConfig;
@@ -18,6 +16,7 @@ import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.Identity;
 import io.millrace.broker.host.OpenShards;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.replica.MetadataReplica;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.peer.Callers;
@@ -82,6 +81,8 @@ public final class Membership implements AutoCloseable {
     private final NettyPeerStreams streams;
     private final Heard heard;
     private final PeerTls tls;
+    private final IdleTimer idle;
+    private volatile @Nullable OpenShards shards;
 
     private Membership(
             Member self,
@@ -94,8 +95,10 @@ public final class Membership implements AutoCloseable {
             PayloadExchange exchange,
             NettyPeerStreams streams,
             Heard heard,
-            PeerTls tls) {
+            PeerTls tls,
+            LongSupplier nanos) {
         this.tls = tls;
+        this.idle = new IdleTimer(this::appliedEntries, nanos);
         this.self = self;
         this.formation = formation;
         this.config = config;
@@ -128,27 +131,17 @@ public final class Membership implements AutoCloseable {
             Runnable onWait) {
         PeerTls tls = certificate.peers();
         Member me = member(config, directory, certificate);
-        // The other seeds must not form a cluster with this broker before it has listened for callers.
-        Member starting = directory.formation() == null ? me.withObjection("is starting") : me;
-        PeerServer server = PeerServer.start(config.peers().host(), starting, tls, nanos, executor);
-        PeerBook[] book = new PeerBook[1];
-        PeerClient peers =
-                new PeerClient(server::self, broker -> book[0] == null ? null : book[0].peer(broker), tls, nanos);
+        PeerServer server = PeerServer.start(config.peers().host(), Joining.starting(me), tls, nanos, executor);
+        Joining joining = new Joining(config.peers(), server, view);
+        PeerClient peers = new PeerClient(server::self, joining::peer, tls, nanos);
         NettyPeerStreams streams = null;
         try {
-            Formation formation = directory.formation();
-            Seeds seeds = new Seeds(peers, executor, nanos, onWait);
-            SecurityChoice security = new SecurityChoice(config, directory);
-            if (formation == null) {
-                formation = join(config, directory, server, seeds, certificate);
-            } else {
-                certificate.require(security.afterAsking(certificate.level(), seeds, tls.isOn()));
-            }
-            security.store(certificate.level());
-            server.introduce(me.formed(formation.requiring(certificate.level())));
-            book[0] = new PeerBook(me.peer(), formation, view::image, server.callers()::all);
-            if (me.formed() != null || !formation.contains(me.peer())) {
-                new AddressSearch(server.self(), book[0], peers, executor, nanos).begin();
+            Seeds seeds = new Seeds(peers, executor, nanos::getAsLong, onWait);
+            GreetingListener greetings =
+                    me.formed() == null ? greetings(config, directory, server.callers(), tls) : null;
+            PeerBook book;
+            try (greetings) {
+                book = joining.run(seeds, new JoiningStorage(me.peer(), config, directory, certificate, seeds));
             }
             LeaderTable leaders = new LeaderTable();
             SilentBrokers silent = new SilentBrokers(executor);
@@ -169,16 +162,17 @@ public final class Membership implements AutoCloseable {
             exchange.attach(streams);
             Membership membership = new Membership(
                     server.self(),
-                    formation,
+                    book.formation(),
                     config.peers(),
                     server,
                     peers,
-                    book[0],
+                    book,
                     leaders,
                     exchange,
                     streams,
                     heard,
-                    tls);
+                    tls,
+                    nanos);
             membership.connect();
             return membership;
         } catch (RuntimeException e) {
@@ -225,42 +219,6 @@ public final class Membership implements AutoCloseable {
                         known == null ? null : known.requiring(tls.level()),
                         false)
                 .withAutomaticShards(config.storage().areShardsAutomatic());
-    }
-
-    private static Formation join(
-            BrokerConfig config, DataDirectory directory, PeerServer server, Seeds seeds, BrokerTls tls) {
-        Member me = server.self();
-        if (me.hasData() && config.peers().isJoinOnly()) {
-            throw Faults.failed(
-                    ErrorCode.INVALID_CONFIG,
-                    "cluster.join-only",
-                    "The data directory belongs to a standalone broker, which can only form a cluster, but"
-                            + " cluster.join-only is set. If the cluster already exists, start this broker with an"
-                            + " empty data directory. Otherwise remove the setting until the cluster has formed.");
-        }
-        GreetingListener greetings = greetings(config, directory, server.callers(), tls.peers());
-        Formation agreed;
-        try (greetings) {
-            agreed = seeds.ask(server, config.peers(), directory.identity().clusterId());
-        }
-        SecurityLevel level = config.tls().security().member(agreed.security());
-        if (level != SecurityLevel.OPEN && !tls.peers().isOn()) {
-            throw Faults.failed(
-                    ErrorCode.INVALID_CONFIG,
-                    "tls.certificate",
-                    "The cluster is secured, but this broker has no certificate. Create one on the machine that has"
-                            + " the cluster's ca.key, then restart the broker:"
-                            + CertificateAdvice.of(List.of(me.peer())));
-        }
-        tls.require(level);
-        // The formation is on disk before another broker receives it, and before a Raft group starts.
-        directory.join(agreed);
-        LOG.info(
-                "Broker {} is {} cluster {}",
-                me.peer().broker(),
-                agreed.contains(me.peer()) ? "a founding member of" : "joining",
-                agreed.clusterId());
-        return agreed;
     }
 
     private static GreetingListener greetings(
@@ -410,6 +368,19 @@ public final class Membership implements AutoCloseable {
     /** Makes replicas here start an election, from now on, when the broker of their leader has died. */
     public void opened(OpenShards shards) {
         heard.raft = shards.raft();
+        this.shards = shards;
+    }
+
+    private long appliedEntries() {
+        OpenShards open = shards;
+        if (open == null) {
+            return 0;
+        }
+        MetadataReplica metadata = open.metadata();
+        return (metadata == null ? 0 : metadata.appliedIndex())
+                + open.shards().stream()
+                        .mapToLong(shard -> shard.stats().appliedIndex())
+                        .sum();
     }
 
     /** Records that this broker's replica of a shard sees another leader. Does not block. */
@@ -453,8 +424,9 @@ public final class Membership implements AutoCloseable {
         return heard.clocks;
     }
 
-    /** Sends this broker's clocks to the other brokers. */
+    /** Sends this broker's clocks to the other brokers, and adapts the rate of pings to its work. Called once a second. */
     public void sayTime(long wallMillis, long steadyMillis) {
+        streams.setIdle(idle.isIdle());
         streams.sayTime(wallMillis, steadyMillis);
     }
 

@@ -4,8 +4,8 @@ import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataView;
+import io.millrace.broker.peer.Discovery;
 import io.millrace.broker.peer.MetadataStream;
-import io.millrace.broker.peer.PeerClient;
 import io.millrace.common.Threads;
 import io.millrace.error.FaultException;
 import java.util.Objects;
@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Follows the metadata by a stream from its leader. It does so even where this broker has a replica: the leader waits
- * until each broker shows a change, and a replica may lag. It has its own thread; the other methods are for any thread.
+ * until each broker shows a change, and a replica may lag. Its own thread repeats the {@link #step}; the other
+ * methods are for any thread.
  */
 final class MetadataFollower implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataFollower.class);
@@ -27,7 +28,7 @@ final class MetadataFollower implements AutoCloseable {
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final LeaderTable leaders;
-    private final PeerClient peers;
+    private final Discovery peers;
     private final MetadataView view;
     private final int self;
     private final BooleanSupplier leadsHere;
@@ -41,7 +42,7 @@ final class MetadataFollower implements AutoCloseable {
     /** @param replicaImage {@link ClusterImage#EMPTY} if this broker has no replica */
     MetadataFollower(
             LeaderTable leaders,
-            PeerClient peers,
+            Discovery peers,
             MetadataView view,
             int self,
             BooleanSupplier leadsHere,
@@ -73,7 +74,7 @@ final class MetadataFollower implements AutoCloseable {
         try {
             while (!Thread.currentThread().isInterrupted()) {
                 long seen = leaders.version();
-                follow(leaders.leader(ShardEntry.METADATA_SHARD));
+                step();
                 leaders.awaitChange(seen, CHECK_NANOS);
             }
         } catch (InterruptedException e) {
@@ -83,7 +84,9 @@ final class MetadataFollower implements AutoCloseable {
         }
     }
 
-    private void follow(LeaderTable.@Nullable Leader leader) {
+    /** Opens, replaces or closes the stream, according to the leader that is known now. Does not block. */
+    void step() {
+        LeaderTable.Leader leader = leaders.leader(ShardEntry.METADATA_SHARD);
         if (leader == null || leader.broker() == LeaderTable.UNKNOWN || leader.broker() == self) {
             leave();
             return;

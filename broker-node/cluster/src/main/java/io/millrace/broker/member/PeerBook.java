@@ -5,6 +5,7 @@ import io.millrace.broker.cluster.Address;
 import io.millrace.broker.cluster.BrokerAddresses;
 import io.millrace.broker.cluster.Caller;
 import io.millrace.broker.cluster.Formation;
+import io.millrace.broker.cluster.Member;
 import io.millrace.broker.cluster.OutdatedDirectory;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -57,6 +59,10 @@ final class PeerBook implements RaftAddresses {
         this.formation = formation;
         this.image = image;
         this.callers = callers;
+    }
+
+    Formation formation() {
+        return formation;
     }
 
     /** Stores the address at which another member has responded. */
@@ -203,6 +209,27 @@ final class PeerBook implements RaftAddresses {
     /** Returns the ids of the brokers that were removed from the cluster. */
     Set<Integer> removed() {
         return image.get().brokers().keySet().stream().filter(this::isRemoved).collect(Collectors.toSet());
+    }
+
+    /** Returns why a broker that has sent Hello cannot be a member of this cluster, or null if it can. */
+    @Nullable
+    Fault checkMembership(Member caller) {
+        UUID theirs = caller.formed() != null ? caller.formed().clusterId() : caller.wantedCluster();
+        if (theirs != null && !theirs.equals(formation.clusterId())) {
+            return Fault.of(
+                    ErrorCode.WRONG_CLUSTER,
+                    "broker/" + self.broker(),
+                    "The seed is a member of cluster " + formation.clusterId() + ", but this broker belongs to cluster "
+                            + theirs + ". Correct cluster.seeds, or use another data directory.");
+        }
+        if (caller.peer().broker() == self.broker() && !caller.peer().isSame(self)) {
+            return Fault.of(
+                    ErrorCode.BROKER_ID_IN_USE,
+                    "broker/" + self.broker(),
+                    "Broker " + self.broker() + " is already running at " + self.address()
+                            + " with a different data directory. Give each broker a unique cluster.broker-id.");
+        }
+        return checkMembership(caller.peer().broker(), caller.peer().incarnation());
     }
 
     /** Returns why a broker with this incarnation is no longer a member. Null: it is a member, or may become one. */

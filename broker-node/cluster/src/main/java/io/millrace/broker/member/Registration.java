@@ -8,7 +8,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
-import io.millrace.broker.peer.PeerClient;
+import io.millrace.broker.peer.Discovery;
 import io.millrace.common.Faults;
 import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Registers this broker in the metadata. On the first leader of a new cluster it also stores the cluster itself there.
- * It retries until it succeeds, on its own thread.
+ * After {@link #start}, its own thread repeats the {@link #step} until it succeeds.
  */
 final class Registration implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
@@ -36,7 +36,7 @@ final class Registration implements AutoCloseable {
     private final MetadataShard metadata;
     private final Formation formation;
     private final LeaderTable leaders;
-    private final PeerClient peers;
+    private final Discovery peers;
     private final BooleanSupplier leadsHere;
     private final BrokerEntry entry;
     private final Runnable beforeJoin;
@@ -47,7 +47,7 @@ final class Registration implements AutoCloseable {
             MetadataShard metadata,
             Formation formation,
             LeaderTable leaders,
-            PeerClient peers,
+            Discovery peers,
             BooleanSupplier leadsHere,
             BrokerEntry entry,
             Runnable beforeJoin) {
@@ -112,15 +112,7 @@ final class Registration implements AutoCloseable {
         try {
             while (!isDone() && !Thread.currentThread().isInterrupted()) {
                 long seen = leaders.version();
-                try {
-                    step();
-                } catch (FaultException e) {
-                    if (isFinal(e.fault().code())) {
-                        outcome.complete(Optional.of(e.fault()));
-                        return;
-                    }
-                    LOG.info("Broker {} is not registered yet: {}", entry.id(), e.getMessage());
-                }
+                step();
                 if (!isDone()) {
                     leaders.awaitChange(seen, PAUSE_NANOS);
                 }
@@ -138,7 +130,20 @@ final class Registration implements AutoCloseable {
                 || code == ErrorCode.UNSUPPORTED_VERSION;
     }
 
-    private void step() {
+    /** Makes one attempt, and blocks for its calls. */
+    void step() {
+        try {
+            attempt();
+        } catch (FaultException e) {
+            if (isFinal(e.fault().code())) {
+                refuse(e.fault());
+            } else {
+                LOG.info("Broker {} is not registered yet: {}", entry.id(), e.getMessage());
+            }
+        }
+    }
+
+    private void attempt() {
         if (leaders.broker(ShardEntry.METADATA_SHARD) == LeaderTable.UNKNOWN) {
             return;
         }

@@ -8,20 +8,18 @@ import io.millrace.broker.cluster.Member;
 import io.millrace.broker.cluster.Rejoining;
 import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
-import io.millrace.broker.peer.PeerClient;
-import io.millrace.broker.peer.PeerServer;
+import io.millrace.broker.leader.CallClock;
+import io.millrace.broker.peer.Discovery;
+import io.millrace.broker.peer.Introduction;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,10 +27,10 @@ import org.slf4j.LoggerFactory;
  * Asks the seeds, in rounds, which cluster this broker belongs to, or how secured it is. If the seeds know no cluster, it
  * also queries the brokers that have called this one. Used once, by one thread.
  */
-record Seeds(PeerClient peers, Executor executor, LongSupplier nanos, Runnable onWait) {
+record Seeds(Discovery peers, Executor executor, CallClock clock, Runnable onWait) {
     private static final Logger LOG = LoggerFactory.getLogger(Seeds.class);
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final long PAUSE_MILLIS = 200;
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /** Time in which the other brokers receive the answers that make them refuse, too. */
     private static final int FAREWELL_PAUSES = 10;
@@ -45,13 +43,13 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos, Runnable o
      * @param server describes this broker, and knows its callers
      * @throws FaultException a refusal; CANCELLED where the thread is interrupted
      */
-    Formation ask(PeerServer server, BrokerConfig.Peers config, UUID newCluster) {
+    Formation ask(Introduction server, BrokerConfig.Peers config, UUID newCluster) {
         String said = "";
-        long saidNanos = nanos.getAsLong();
+        long saidNanos = clock.getAsLong();
         long listenedNanos = saidNanos + config.formDelay().toNanos();
         while (true) {
             // The clock is read first, so that every call within the delay is among the callers.
-            boolean hasListened = nanos.getAsLong() - listenedNanos >= 0;
+            boolean hasListened = clock.getAsLong() - listenedNanos >= 0;
             Contacts contacts = new Contacts(askAll(config.contacts()));
             Rejoining rejoining = new Rejoining(server.self(), server.callers().all());
             String objection = rejoining.objection(config.isJoinOnly(), hasListened);
@@ -72,7 +70,7 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos, Runnable o
                 }
                 throw refuse.fault().asException();
             } else if (decision instanceof Forming.Decision.Wait wait) {
-                long now = nanos.getAsLong();
+                long now = clock.getAsLong();
                 if (!wait.why().equals(said) || now - saidNanos >= SAY_AGAIN_NANOS) {
                     LOG.info("Broker {}: {}", self.peer().broker(), wait.why());
                     said = wait.why();
@@ -91,7 +89,7 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos, Runnable o
      * @throws FaultException INVALID_CONFIG: a seed requires a certificate, and this broker has none; CANCELLED
      */
     SecurityLevel level(List<Address> seeds, UUID cluster, boolean needsMajority) {
-        long sayNanos = nanos.getAsLong() + SAY_AGAIN_NANOS;
+        long sayNanos = clock.getAsLong() + SAY_AGAIN_NANOS;
         while (true) {
             SecurityLevel highest = SecurityLevel.OPEN;
             int answered = 0;
@@ -111,13 +109,13 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos, Runnable o
             if (!needsMajority || highest == SecurityLevel.ALL || 2 * answered > seeds.size()) {
                 return highest;
             }
-            if (nanos.getAsLong() - sayNanos >= 0) {
+            if (clock.getAsLong() - sayNanos >= 0) {
                 LOG.info(
                         "Waiting for a majority of the seeds to report whether the cluster is secured ({} of {}"
                                 + " responded). Start them, or set security to on, brokers or off.",
                         answered,
                         seeds.size());
-                sayNanos = nanos.getAsLong() + SAY_AGAIN_NANOS;
+                sayNanos = clock.getAsLong() + SAY_AGAIN_NANOS;
             }
             onWait.run();
             pause();
@@ -125,18 +123,12 @@ record Seeds(PeerClient peers, Executor executor, LongSupplier nanos, Runnable o
     }
 
     private Map<Address, Forming.Answer> askAll(List<Address> seeds) {
-        Map<Address, CompletableFuture<Forming.Answer>> asked = new HashMap<>();
-        for (Address seed : seeds) {
-            asked.put(seed, CompletableFuture.supplyAsync(() -> peers.hello(seed, ANSWER_NANOS), executor));
-        }
-        Map<Address, Forming.Answer> answers = new HashMap<>();
-        asked.forEach((seed, answer) -> answers.put(seed, answer.join()));
-        return answers;
+        return new Concurrently(executor, clock).call(seeds, seed -> peers.hello(seed, ANSWER_NANOS));
     }
 
-    private static void pause() {
+    private void pause() {
         try {
-            var unused = new CountDownLatch(1).await(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            var unused = clock.await(new CompletableFuture<>(), PAUSE_NANOS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw Faults.failed(ErrorCode.CANCELLED, "", "Startup was interrupted.", e);

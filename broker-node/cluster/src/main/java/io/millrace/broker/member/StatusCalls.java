@@ -17,9 +17,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 
 /** Queries the status of brokers, including this one. Thread safe. */
-record StatusCalls(Router router, OwnReplicas own) {
+record StatusCalls(Router router, Supplier<BrokerStatus> own) {
+    StatusCalls(Router router, OwnReplicas replicas) {
+        this(router, replicas::status);
+    }
+
     /** Queries all these brokers at the same time, and blocks for up to the timeout. */
     Map<Integer, ItemResult<BrokerStatus>> ofAll(Collection<Integer> brokers, Duration timeout) {
         return ofAll(brokers, any -> timeout);
@@ -48,7 +53,7 @@ record StatusCalls(Router router, OwnReplicas own) {
 
     CompletableFuture<BrokerStatus> start(Destination broker) {
         return broker.isLocal()
-                ? broker.scope().supply(own::status)
+                ? broker.scope().supply(own)
                 : broker.call(PeerServiceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
                         .thenApply(StatusCodec::decode);
     }

@@ -45,7 +45,7 @@ public final class Callers implements ServerInterceptor {
     @GuardedBy("this")
     private long nextWarningNanos;
 
-    Callers(Supplier<Member> self, LongSupplier nanos) {
+    public Callers(Supplier<Member> self, LongSupplier nanos) {
         this.self = self;
         this.nanos = nanos;
         this.nextWarningNanos = nanos.getAsLong();

@@ -35,7 +35,8 @@ public final class MetadataStream implements StreamObserver<MetadataPart>, AutoC
         this.replicaImage = replicaImage;
     }
 
-    void begin(StreamObserver<WatchMetadataRequest> call) {
+    /** Sends the first request of the call that carries this stream. */
+    public void begin(StreamObserver<WatchMetadataRequest> call) {
         synchronized (lock) {
             requests = call;
             confirm(-1);

@@ -51,7 +51,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Calls the cluster ports of the other brokers. Every call has a deadline, and faults as in {@link PeerTransport}. Thread safe. */
-public final class PeerClient implements PeerTransport, AutoCloseable {
+public final class PeerClient implements PeerTransport, Discovery, AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 8 << 20;
 
     /** The limit of gRPC's own tuning, which begins too low for the chunks of a copy on a link with delay. */
@@ -91,10 +91,8 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
         this.nanos = nanos;
     }
 
-    /**
-     * Asks the broker at an address for its identity, over a separate connection: the address may not be a broker's
-     * later.
-     */
+    /** Uses a separate connection, because the address may not be a broker's later. */
+    @Override
     public Forming.Answer hello(Address address, long timeoutNanos) {
         ManagedChannel channel = channels.open(PeerTls.ANY, address);
         try {
@@ -198,7 +196,7 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
                 .whenComplete((response, failure) -> slots.release());
     }
 
-    /** Returns the status of another broker, with its replicas. */
+    @Override
     public BrokerStatus status(int broker, long deadlineNanos) {
         return StatusCodec.decode(call(broker, deadlineNanos, stub -> stub.status(StatusRequest.getDefaultInstance())));
     }
@@ -272,7 +270,7 @@ public final class PeerClient implements PeerTransport, AutoCloseable {
         return bytes.flip();
     }
 
-    /** Follows the metadata from its leader, until the stream ends or is closed. Faults: the leader is not known. */
+    @Override
     public MetadataStream watch(int broker, MetadataStream stream) throws FaultException {
         stream.begin(PeerServiceGrpc.newStub(channel(broker)).watchMetadata(stream));
         return stream;

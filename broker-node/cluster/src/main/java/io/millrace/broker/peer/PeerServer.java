@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * The server for the other brokers. It answers Hello from the start, and all other calls after {@link #serve}. Thread
  * safe.
  */
-public final class PeerServer implements AutoCloseable {
+public final class PeerServer implements Introduction, AutoCloseable {
     /** Version of the protocol between brokers. */
     static final int PROTOCOL = 1;
 
@@ -101,15 +101,17 @@ public final class PeerServer implements AutoCloseable {
         return open.leadersImage();
     }
 
-    /** Sets what this broker reports about itself from now on. */
+    @Override
     public void introduce(Member member) {
         self = member;
     }
 
+    @Override
     public Member self() {
         return self;
     }
 
+    @Override
     public Callers callers() {
         return callers;
     }

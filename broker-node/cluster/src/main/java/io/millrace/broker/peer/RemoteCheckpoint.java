@@ -29,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.apache.ratis.server.RaftServerConfigKeys.Read;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

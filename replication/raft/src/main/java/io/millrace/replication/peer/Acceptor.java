@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +43,7 @@ final class Acceptor extends ChannelInitializer<Channel> implements Reception.Ho
     private final PeerListener listener;
     private final Executor readers;
     private final IntFunction<PeerCounters> counters;
+    private final IntSupplier pingMillis;
     private final ReceiveBudget budget;
     private final PeerConnectionLimit limit = new PeerConnectionLimit();
 
@@ -52,11 +54,17 @@ final class Acceptor extends ChannelInitializer<Channel> implements Reception.Ho
     private final Map<HelloRefusal, Long> refusals = new EnumMap<>(HelloRefusal.class);
     private final Set<Cause> logged = new HashSet<>();
 
-    Acceptor(PeerConfig config, PeerListener listener, Executor readers, IntFunction<PeerCounters> counters) {
+    Acceptor(
+            PeerConfig config,
+            PeerListener listener,
+            Executor readers,
+            IntFunction<PeerCounters> counters,
+            IntSupplier pingMillis) {
         this.config = config;
         this.listener = listener;
         this.readers = readers;
         this.counters = counters;
+        this.pingMillis = pingMillis;
         this.budget = new ReceiveBudget(config.limits().pushedBytes());
     }
 
@@ -161,14 +169,16 @@ final class Acceptor extends ChannelInitializer<Channel> implements Reception.Ho
         }
         PeerCounters counted = counters.apply(broker);
         PullAnswers answers = new PullAnswers(channel, listener, counted, config.limits(), readers);
-        IncomingStream sink = new IncomingStream(broker, listener, counted, answers, () -> forget(broker, stream));
         Consumer<String> giveUp = why -> {
             log.warn("Closing the replication connection from broker {}: {}", broker, why);
             channel.close();
         };
+        Heartbeat heartbeat = new Heartbeat(config.times(), pingMillis, giveUp);
+        IncomingStream sink =
+                new IncomingStream(broker, heartbeat, listener, counted, answers, () -> forget(broker, stream));
         FrameReader frames = new FrameReader(sink, budget, config.limits().payloadBytes(), giveUp);
         channel.attr(Sockets.LANDING).get().landsIn(frames, config.wire().isEncrypted(channel));
-        channel.pipeline().addLast(new Heartbeat(config.times(), giveUp), frames);
+        channel.pipeline().addLast(heartbeat, frames);
     }
 
     private void forget(int broker, Accepted stream) {

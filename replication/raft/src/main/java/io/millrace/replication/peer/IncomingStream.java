@@ -14,13 +14,21 @@ import io.millrace.replication.peer.payload.ShardLeader;
  */
 final class IncomingStream implements FrameReader.Sink {
     private final int broker;
+    private final Heartbeat heartbeat;
     private final PeerListener listener;
     private final PeerCounters counters;
     private final PullAnswers answers;
     private final Runnable onClosed;
 
-    IncomingStream(int broker, PeerListener listener, PeerCounters counters, PullAnswers answers, Runnable onClosed) {
+    IncomingStream(
+            int broker,
+            Heartbeat heartbeat,
+            PeerListener listener,
+            PeerCounters counters,
+            PullAnswers answers,
+            Runnable onClosed) {
         this.broker = broker;
+        this.heartbeat = heartbeat;
         this.listener = listener;
         this.counters = counters;
         this.answers = answers;
@@ -58,6 +66,7 @@ final class IncomingStream implements FrameReader.Sink {
             case LEADER -> listener.announced(new ShardLeader(header.shard(), header.term(), broker));
             case FULL -> listener.full(broker);
             case PING -> {
+                heartbeat.received(header);
                 if (header.request() > 0) {
                     listener.time(broker, header.request(), header.term());
                 }

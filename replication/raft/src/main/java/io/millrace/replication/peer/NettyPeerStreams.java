@@ -61,6 +61,7 @@ public final class NettyPeerStreams implements PeerStreams {
     /** Changed under this object's lock; any thread may read it. */
     private volatile Map<Integer, PeerLink> links = Map.of();
 
+    private volatile boolean isIdle;
     private boolean closed;
     private volatile @Nullable Channel server;
     private int port;
@@ -73,7 +74,7 @@ public final class NettyPeerStreams implements PeerStreams {
         this.readers = threads("peer-answers", READERS);
         this.names = new HostNames(name("peer-names"));
         this.pulled = new ReceiveBudget(config.limits().pulledBytes());
-        this.acceptor = new Acceptor(config, this.listener, readers, this::counters);
+        this.acceptor = new Acceptor(config, this.listener, readers, this::counters, this::pingMillis);
     }
 
     private String name(String what) {
@@ -153,9 +154,27 @@ public final class NettyPeerStreams implements PeerStreams {
         acceptor.refuse(removed);
     }
 
+    /** Sets whether this broker is idle. With many peers it then sends fewer pings, and they detect its silence later. */
+    public void setIdle(boolean idle) {
+        isIdle = idle;
+    }
+
+    private int pingMillis() {
+        return isIdle ? config.times().idlePing(links.size()) : config.times().ping();
+    }
+
     private PeerLink link(int broker, PeerAddress address) {
         return new PeerLink(
-                config, broker, address, listener, counters(broker), names, announced::values, pulled, loops.next());
+                config,
+                broker,
+                address,
+                listener,
+                counters(broker),
+                names,
+                announced::values,
+                this::pingMillis,
+                pulled,
+                loops.next());
     }
 
     private PeerCounters counters(int broker) {
@@ -208,7 +227,7 @@ public final class NettyPeerStreams implements PeerStreams {
         links.values().forEach(PeerLink::sayFull);
     }
 
-    /** Sends this broker's clocks to all connected peers, in milliseconds since the epoch. */
+    /** Sends this broker's clocks to the connected peers, in milliseconds since the epoch, but no more often than pings. */
     public void sayTime(long wallMillis, long steadyMillis) {
         links.values().forEach(link -> link.sayTime(wallMillis, steadyMillis));
     }

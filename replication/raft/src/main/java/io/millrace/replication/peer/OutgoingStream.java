@@ -37,6 +37,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
     private static final int FLUSH = 256 << 10;
 
     private final Channel channel;
+    private final Heartbeat heartbeat;
     private final PeerListener listener;
     private final PeerCounters counters;
     private final PullTable pulls;
@@ -47,8 +48,14 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
 
     /** @param onClosed runs once, on the event loop, when the connection has ended */
     OutgoingStream(
-            Channel channel, PeerListener listener, PeerCounters counters, PeerLimits limits, Runnable onClosed) {
+            Channel channel,
+            Heartbeat heartbeat,
+            PeerListener listener,
+            PeerCounters counters,
+            PeerLimits limits,
+            Runnable onClosed) {
         this.channel = channel;
+        this.heartbeat = heartbeat;
         this.listener = listener;
         this.counters = counters;
         this.pulls = new PullTable(channel.eventLoop(), counters);
@@ -136,7 +143,9 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
     }
 
     void sayTime(long wallMillis, long steadyMillis) {
-        send(FrameHeader.time(wallMillis, steadyMillis));
+        if (heartbeat.takeTurnForClocks()) {
+            send(FrameHeader.time(wallMillis, steadyMillis));
+        }
     }
 
     void pull(PayloadId id, long timeoutNanos, CompletableFuture<@Nullable ReceivedPayload> future, Runnable ended) {
@@ -174,7 +183,7 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
     public void frame(FrameHeader header) throws WireException {
         switch (header.kind()) {
             case NONE -> pulls.none(header.request());
-            case PING -> {}
+            case PING -> heartbeat.received(header);
             default -> throw new WireException("unexpected " + header.kind() + " frame on an outgoing connection");
         }
     }

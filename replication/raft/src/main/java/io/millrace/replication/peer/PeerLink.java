@@ -32,6 +32,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,6 +60,7 @@ final class PeerLink implements Greeting.Outcome {
     private final PeerCounters counters;
     private final HostNames names;
     private final Supplier<Collection<ShardLeader>> announcements;
+    private final IntSupplier pingMillis;
     private final ReceiveBudget budget;
     private final EventLoop loop;
     private final SplittableRandom jitter = new SplittableRandom();
@@ -87,6 +89,7 @@ final class PeerLink implements Greeting.Outcome {
             PeerCounters counters,
             HostNames names,
             Supplier<Collection<ShardLeader>> announcements,
+            IntSupplier pingMillis,
             ReceiveBudget budget,
             EventLoop loop) {
         this.config = config;
@@ -96,6 +99,7 @@ final class PeerLink implements Greeting.Outcome {
         this.counters = counters;
         this.names = names;
         this.announcements = announcements;
+        this.pingMillis = pingMillis;
         this.budget = budget;
         this.loop = loop;
     }
@@ -299,10 +303,11 @@ final class PeerLink implements Greeting.Outcome {
     public void taken(Channel greeted) {
         refusal = null;
         broken = false;
-        OutgoingStream up = new OutgoingStream(greeted, listener, counters, config.limits(), this::broke);
+        Heartbeat heartbeat = new Heartbeat(config.times(), pingMillis, this::silent);
+        OutgoingStream up = new OutgoingStream(greeted, heartbeat, listener, counters, config.limits(), this::broke);
         FrameReader frames = new FrameReader(up, budget, config.limits().payloadBytes(), this::giveUp);
         greeted.attr(Sockets.LANDING).get().landsIn(frames, config.wire().isEncrypted(greeted));
-        greeted.pipeline().addLast(new Heartbeat(config.times(), this::silent), frames, up);
+        greeted.pipeline().addLast(heartbeat, frames, up);
         steady = loop.schedule(this::steady, STEADY_MILLIS, TimeUnit.MILLISECONDS);
         stream = up;
         counters.connects.increment();

@@ -162,7 +162,8 @@ public final class SimulatedMetadata {
         }
     }
 
-    private MetadataChange change(MetadataEntry.Builder entry) {
+    /** Commits a change at once, and throws its refusal. */
+    public MetadataChange change(MetadataEntry.Builder entry) {
         byte[] body = entry.setFormat(EntryDecision.FORMAT).build().toByteArray();
         List<ClusterImage.Outcome> outcomes = commit(new ReplicatedLog.Proposal(term, 0, body, 0, List.of()));
         if (leader != null) {

@@ -14,6 +14,7 @@ import java.util.zip.CRC32C;
  * @param request number of a pull on its connection; the answer has the same number. In a ping: the sender's wall
  *     clock, or 0
  * @param term in a ping: the sender's steady clock, or 0. Earlier releases send 0 and ignore it
+ * @param raftIndex in a ping: its {@link #intervalMillis}
  */
 public record FrameHeader(FrameKind kind, int length, long request, int shard, int crc, long term, long raftIndex) {
     public static final int BYTES = 44;
@@ -41,8 +42,13 @@ public record FrameHeader(FrameKind kind, int length, long request, int shard, i
         return new FrameHeader(FrameKind.LEADER, 0, 0, leader.shard(), 0, leader.term(), 0);
     }
 
-    public static FrameHeader ping() {
-        return new FrameHeader(FrameKind.PING, 0, 0, 0, 0, 0, 0);
+    public static FrameHeader ping(int intervalMillis) {
+        return new FrameHeader(FrameKind.PING, 0, 0, 0, 0, 0, intervalMillis);
+    }
+
+    /** Returns the interval at which the sender of a ping sends the next ones, or 0. Earlier releases send 0 and ignore it. */
+    public long intervalMillis() {
+        return raftIndex;
     }
 
     /** Returns a ping with the sender's clocks; in other pings the fields are 0. */

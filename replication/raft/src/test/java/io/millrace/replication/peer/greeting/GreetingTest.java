@@ -140,7 +140,7 @@ class GreetingTest {
         byte[] damaged = bytes(GOOD::write);
         damaged[20] ^= 1;
         said(damaged);
-        said(bytes(FrameHeader.ping()::write));
+        said(bytes(FrameHeader.ping(0)::write));
         said(new byte[1 << 20]);
 
         await().until(() -> Map.of(HelloRefusal.NOT_A_PEER, 4L).equals(broker.streams.refusals()));
@@ -184,7 +184,7 @@ class GreetingTest {
                 .hasSize(taken);
         assertThat(said(hello, bytes(FrameHeader.pull(1, id).pulled(5, 0)::write)))
                 .hasSize(taken);
-        byte[] unknown = bytes(FrameHeader.ping()::write);
+        byte[] unknown = bytes(FrameHeader.ping(0)::write);
         unknown[0] = 99;
         assertThat(said(hello, unknown)).hasSize(taken);
         assertThat(said(hello, new byte[1 << 20])).hasSize(taken);

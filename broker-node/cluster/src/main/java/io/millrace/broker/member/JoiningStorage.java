@@ -1,0 +1,62 @@
+package io.millrace.broker.member;
+
+import io.millrace.broker.cluster.CertificateAdvice;
+import io.millrace.broker.cluster.Formation;
+import io.millrace.broker.cluster.Peer;
+import io.millrace.broker.cluster.SecurityLevel;
+import io.millrace.broker.config.BrokerConfig;
+import io.millrace.broker.host.DataDirectory;
+import io.millrace.broker.tls.BrokerTls;
+import io.millrace.common.Faults;
+import io.millrace.error.ErrorCode;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The data directory and the certificate of a broker that is {@link Joining}. Used by the thread that starts the broker. */
+record JoiningStorage(Peer self, BrokerConfig config, DataDirectory directory, BrokerTls tls, Seeds seeds)
+        implements Joining.Storage {
+    private static final Logger LOG = LoggerFactory.getLogger(JoiningStorage.class);
+
+    @Override
+    public @Nullable Formation formation() {
+        return directory.formation();
+    }
+
+    @Override
+    public UUID newClusterId() {
+        return directory.identity().clusterId();
+    }
+
+    @Override
+    public void join(Formation agreed) {
+        SecurityLevel level = config.tls().security().member(agreed.security());
+        if (level != SecurityLevel.OPEN && !tls.peers().isOn()) {
+            throw Faults.failed(
+                    ErrorCode.INVALID_CONFIG,
+                    "tls.certificate",
+                    "The cluster is secured, but this broker has no certificate. Create one on the machine that has"
+                            + " the cluster's ca.key, then restart the broker:"
+                            + CertificateAdvice.of(List.of(self)));
+        }
+        tls.require(level);
+        directory.join(agreed);
+        LOG.info(
+                "Broker {} is {} cluster {}",
+                self.broker(),
+                agreed.contains(self) ? "a founding member of" : "joining",
+                agreed.clusterId());
+    }
+
+    @Override
+    public SecurityLevel secure(boolean wasMember) {
+        SecurityChoice security = new SecurityChoice(config, directory);
+        if (wasMember) {
+            tls.require(security.afterAsking(tls.level(), seeds, tls.peers().isOn()));
+        }
+        security.store(tls.level());
+        return tls.level();
+    }
+}
