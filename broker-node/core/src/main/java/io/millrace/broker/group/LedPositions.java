@@ -15,6 +15,7 @@ import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.CommandOutcome;
 import io.millrace.replication.state.CommandResult;
+import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import java.util.ArrayList;
@@ -75,15 +76,16 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
                 new PositionStanding.Lag(one.lagRecords(), one.lagBytes(), millis),
                 shard.time().date(one.position().changedAtMicros()),
                 shard.time().ageMillis(one.position().changedAtMicros()),
-                commit(one.position()));
+                commit(shard, partition.id(), one.position()));
     }
 
-    private static PositionStanding.Commit commit(Position position) {
+    private static PositionStanding.Commit commit(Shard shard, PartitionId partition, Position position) {
         return new PositionStanding.Commit(
                 position.leaderEpoch(),
                 position.metadata(),
                 position.origin() != Position.Origin.INITIAL,
-                !position.pending().isEmpty());
+                !position.pending().isEmpty(),
+                position.isReset() ? shard.starts().first(partition) : 0);
     }
 
     private static Supplier<PositionStanding> attempt(PositionOrder order, Supplier<Supplier<PositionStanding>> send) {
@@ -197,7 +199,7 @@ public record LedPositions(Partitions partitions, Fetches fetches, LongSupplier 
                 PositionStanding.Lag.NONE,
                 place.shard().time().date(position.changedAtMicros()),
                 place.shard().time().ageMillis(position.changedAtMicros()),
-                commit(position));
+                commit(place.shard(), place.id(), position));
     }
 
     private static PositionStanding told(Place place, Position position) {

@@ -146,6 +146,7 @@ final class PositionCalls {
                         .setMetadata(one.commit().metadata())
                         .setCommitted(one.commit().isCommitted())
                         .setPending(one.commit().isPending())
+                        .setStartOfReset(one.commit().startOfReset())
                         .build();
     }
 
@@ -166,7 +167,11 @@ final class PositionCalls {
                                 one.getChangedAtMicros(),
                                 PositionStanding.NOT_TOLD,
                                 new PositionStanding.Commit(
-                                        one.getLeaderEpoch(), one.getMetadata(), one.getCommitted(), one.getPending())))
+                                        one.getLeaderEpoch(),
+                                        one.getMetadata(),
+                                        one.getCommitted(),
+                                        one.getPending(),
+                                        one.getStartOfReset())))
                 .toList();
     }
 

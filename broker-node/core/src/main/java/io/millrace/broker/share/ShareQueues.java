@@ -209,7 +209,7 @@ public record ShareQueues(QueueAdmin admin, QueueDispatch dispatch) {
                 new PositionStanding.Lag(in.getLag(), 0, 0),
                 0,
                 0,
-                new PositionStanding.Commit(-1, "", true, false));
+                new PositionStanding.Commit(-1, "", true, false, 0));
     }
 
     private ShareOffsetsResponse handle(ShareOffsetsRequest request, long deadlineNanos) {

@@ -25,12 +25,14 @@ public final class KafkaTraffic {
     private final LongSupplier nanos;
     private final AtomicLong refusedLogged;
     private final AtomicLong outOfRangeLogged;
+    private final AtomicLong resetLogged;
 
     public KafkaTraffic(LongSupplier nanos) {
         this.nanos = nanos;
         long longAgo = nanos.getAsLong() - PAUSE_NANOS;
         this.refusedLogged = new AtomicLong(longAgo);
         this.outOfRangeLogged = new AtomicLong(longAgo);
+        this.resetLogged = new AtomicLong(longAgo);
     }
 
     public void publish(Metrics metrics) {
@@ -74,6 +76,18 @@ public final class KafkaTraffic {
                     offset,
                     start,
                     end);
+        }
+    }
+
+    /** Records that a group receives the log start instead of the deleted offset to which it was reset. */
+    public void resetExpired(String group, String partition, long offset, long start) {
+        if (mayLog(resetLogged)) {
+            LOG.info(
+                    "The offset {} of {}, to which {} was reset, has expired; the group begins at the log start, {}",
+                    offset,
+                    partition,
+                    group,
+                    start);
         }
     }
 

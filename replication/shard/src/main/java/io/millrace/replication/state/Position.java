@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param offset the next offset to read
  * @param ownerEpoch 0: no member has claimed it yet
  * @param owner member that claimed it; null: it has no owner
- * @param leaderEpoch of the last record before the offset; -1: not known
+ * @param leaderEpoch of the last record before the offset; -1: not known. Lower values encode resets by Kafka's clients
  * @param metadata of the last commit; at most {@link #MAX_METADATA_BYTES} in UTF-8
  * @param changedAtMicros shard time at which the offset was last initialised, committed or reset
  * @param pending offsets of open transactions, in the order of their arrival
@@ -26,6 +26,9 @@ public record Position(
         List<Pending> pending) {
     public static final int MAX_METADATA_BYTES = 4096;
     public static final int MAX_PENDING = 8;
+
+    /** A commit with this leader epoch or a lower one is a reset to the log start. */
+    public static final int RESET_EPOCH = -3;
 
     public Position {
         pending = List.copyOf(pending);
@@ -52,6 +55,11 @@ public record Position(
         public boolean belongsTo(long producer, long transaction) {
             return producerId == producer && number == transaction;
         }
+    }
+
+    /** Whether the offset was chosen by a reset, and no consumer has committed since. */
+    public boolean isReset() {
+        return origin == Origin.RESET || leaderEpoch <= RESET_EPOCH;
     }
 
     /** Whether the group's consumers use the position in this cluster, so that a link must not replace it. */

@@ -209,7 +209,7 @@ public final class PositionService extends PositionServiceGrpc.PositionServiceIm
                                 case RESET -> PositionOrigin.RESET;
                                 case MIRRORED -> PositionOrigin.MIRRORED;
                             })
-                    .setLeaderEpoch(position.leaderEpoch())
+                    .setLeaderEpoch(Math.max(-1, position.leaderEpoch()))
                     .setMetadata(position.metadata())
                     .setCommittedAtMicros(value.value().committedAtMicros())
                     .setLogStart(status.logStart())

@@ -2,6 +2,8 @@ package io.millrace.kafka.api.group;
 
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
+import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.error.ErrorCode;
 import io.millrace.kafka.api.Api;
@@ -15,8 +17,11 @@ import io.millrace.replication.state.ShardCommand.StoredPosition;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -101,19 +106,69 @@ record OffsetCommit(KafkaCore core, KafkaGroupCoordinator groups) implements Api
 
     private CompletableFuture<Short> commit(
             OffsetCommitRequestData request, Call call, Map<Integer, List<StoredPosition>> byShard) {
-        return groups.commit(
-                        call.caller(),
-                        request.groupId(),
-                        request.memberId(),
-                        GroupFaults.orEmpty(request.groupInstanceId()),
-                        request.generationIdOrMemberEpoch(),
-                        call.version() >= FIRST_WITH_MEMBER_EPOCH,
-                        byShard)
+        Function<Map<Integer, List<StoredPosition>>, CompletableFuture<Short>> store = positions -> groups.commit(
+                call.caller(),
+                request.groupId(),
+                request.memberId(),
+                GroupFaults.orEmpty(request.groupInstanceId()),
+                request.generationIdOrMemberEpoch(),
+                call.version() >= FIRST_WITH_MEMBER_EPOCH,
+                positions);
+        Map<UUID, Map<Integer, Long>> candidates = possibleResets(request, byShard);
+        return (candidates.isEmpty()
+                        ? store.apply(byShard)
+                        : KafkaCore.run(core.calls(), () -> withResets(byShard, candidates))
+                                .thenCompose(store))
                 .exceptionally(failure -> GroupFaults.code(failure, "") == ErrorCode.GROUP_HAS_MEMBERS
                         ? KafkaError.UNKNOWN_MEMBER_ID
                         : GroupFaults.ofCommit(failure))
                 .thenApply(error -> error == KafkaError.GROUP_ID_NOT_FOUND && call.version() < FIRST_WITH_NOT_FOUND
                         ? KafkaError.ILLEGAL_GENERATION
                         : error);
+    }
+
+    /** Returns the offsets that a client commits without being a member, in topics whose records expire. */
+    private Map<UUID, Map<Integer, Long>> possibleResets(
+            OffsetCommitRequestData request, Map<Integer, List<StoredPosition>> byShard) {
+        ClusterImage image = core.image();
+        Map<UUID, Map<Integer, Long>> byTopic = new HashMap<>();
+        if (request.generationIdOrMemberEpoch() < 0 && image.formats() >= Formats.THIRD) {
+            byShard.values().stream()
+                    .flatMap(List::stream)
+                    .forEach(one -> byTopic.computeIfAbsent(one.partition().topic(), any -> new HashMap<>())
+                            .put(one.partition().number(), one.position()));
+            byTopic.keySet()
+                    .removeIf(id -> core.core()
+                            .topics()
+                            .configs()
+                            .retention(image.topic(id))
+                            .isForever());
+        }
+        return byTopic;
+    }
+
+    /** Marks the offsets at the log start as resets. Blocks until the leaders of the partitions have responded. */
+    private Map<Integer, List<StoredPosition>> withResets(
+            Map<Integer, List<StoredPosition>> byShard, Map<UUID, Map<Integer, Long>> candidates) {
+        long deadline = core.deadline(0);
+        Set<PartitionId> resets = new HashSet<>();
+        candidates.forEach((id, offsets) -> {
+            Topic topic = core.image().topic(id);
+            if (topic != null) {
+                core.core()
+                        .groups()
+                        .classic()
+                        .commands()
+                        .atStart(topic, offsets, deadline)
+                        .forEach(number -> resets.add(new PartitionId(id, number)));
+            }
+        });
+        Map<Integer, List<StoredPosition>> marked = new HashMap<>();
+        byShard.forEach((shard, positions) -> marked.put(
+                shard,
+                positions.stream()
+                        .map(one -> resets.contains(one.partition()) ? Offsets.asReset(one) : one)
+                        .toList()));
+        return marked;
     }
 }

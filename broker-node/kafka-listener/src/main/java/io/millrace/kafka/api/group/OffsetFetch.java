@@ -181,6 +181,7 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
                     .positions(call.caller(), group, now -> shards(call, now, wanted), isStable, deadline)
                     .forEach(one -> known.put(one.partition(), one));
             if (wanted != null) {
+                known.values().forEach(one -> logIfRaised(call, image, group, one));
                 return new Found(KafkaError.NONE, requested(call, image, wanted, known, isStable));
             }
             boolean withInitial =
@@ -188,6 +189,18 @@ record OffsetFetch(KafkaCore core, KafkaGroupCoordinator groups) implements Api.
             return new Found(KafkaError.NONE, all(call, image, known, isStable, withInitial));
         } catch (FaultException e) {
             return new Found(GroupFaults.code(e), Map.of());
+        }
+    }
+
+    private void logIfRaised(Call call, ClusterImage image, String group, PositionStanding position) {
+        Topic topic = image.topic(position.partition().topic());
+        if (topic != null && Offsets.isRaised(position)) {
+            core.traffic()
+                    .resetExpired(
+                            GroupName.resource(call.caller().qualify(group)),
+                            Topic.resource(topic.name(), position.partition().number()),
+                            position.position(),
+                            Offsets.offset(position));
         }
     }
 

@@ -4,6 +4,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.PositionStanding;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand.StoredPosition;
 
 /**
@@ -11,6 +12,9 @@ import io.millrace.replication.state.ShardCommand.StoredPosition;
  *
  * <p>kafkajs commits -2 to reset a group to the earliest offset, and reads it back. A position is never negative, so
  * this is stored as position 0 with leader epoch -2. Any other negative offset deletes the position.
+ *
+ * <p>Other tools reset a group by committing the log start, which expires within a minute if the topic has reached its
+ * retention. Such a commit is marked in its leader epoch, and reads back as the log start of that later time.
  */
 final class Offsets {
     private static final int EARLIEST = -2;
@@ -25,11 +29,31 @@ final class Offsets {
                 : new StoredPosition(partition, offset, Math.max(NO_EPOCH, leaderEpoch), metadata);
     }
 
+    /** Marks a commit as a reset to the log start. Earlier releases read its leader epoch as unknown. */
+    static StoredPosition asReset(StoredPosition commit) {
+        long marked = (long) Position.RESET_EPOCH + NO_EPOCH - commit.leaderEpoch();
+        return commit.leaderEpoch() == EARLIEST || marked < Integer.MIN_VALUE
+                ? commit
+                : new StoredPosition(commit.partition(), commit.position(), (int) marked, commit.metadata());
+    }
+
+    /** Whether the position is a reset whose record has been deleted since. */
+    static boolean isRaised(PositionStanding position) {
+        return position.commit().startOfReset() > position.position();
+    }
+
     static long offset(PositionStanding position) {
+        if (isRaised(position)) {
+            return position.commit().startOfReset();
+        }
         return position.position() == 0 && position.commit().leaderEpoch() == EARLIEST ? EARLIEST : position.position();
     }
 
     static int leaderEpoch(PositionStanding position) {
-        return Math.max(NO_EPOCH, position.commit().leaderEpoch());
+        int stored = position.commit().leaderEpoch();
+        if (isRaised(position)) {
+            return NO_EPOCH;
+        }
+        return stored <= Position.RESET_EPOCH ? Position.RESET_EPOCH + NO_EPOCH - stored : Math.max(NO_EPOCH, stored);
     }
 }

@@ -18,6 +18,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +34,7 @@ record BoundsCalls(Partitions partitions, Router router) {
     Map<Integer, Bounds> read(Topic topic, Numbers wanted, long sinceMillis, long deadlineNanos) {
         BoundsRequest options =
                 BoundsRequest.newBuilder().setSinceMillis(sinceMillis).build();
-        return new TreeMap<>(Maps.transformValues(ask(topic, wanted, options, deadlineNanos), BoundsCalls::decode));
+        return new TreeMap<>(Maps.transformValues(query(topic, wanted, options, deadlineNanos), BoundsCalls::decode));
     }
 
     Map<Integer, Integer> storedRecords(Topic topic, long producerId, int sequence, long deadlineNanos) {
@@ -41,15 +42,35 @@ record BoundsCalls(Partitions partitions, Router router) {
                 .setProducerId(producerId)
                 .setSequence(sequence)
                 .build();
-        return ask(topic, Numbers.ALL, options, deadlineNanos).values().stream()
+        return query(topic, Numbers.ALL, options, deadlineNanos).values().stream()
                 .filter(one -> one.getRequestRecords() > 0)
                 .collect(Collectors.toMap(PartitionBounds::getNumber, PartitionBounds::getRequestRecords));
     }
 
-    private Map<Integer, PartitionBounds> ask(Topic topic, Numbers wanted, BoundsRequest options, long deadlineNanos) {
-        ClusterImage image = partitions.image();
-        Topic now = Partitions.asOf(image, topic);
-        List<Integer> numbers = wanted.within(now.partitions().size()).boxed().toList();
+    Set<Integer> atStart(Topic topic, Map<Integer, Long> offsets, long deadlineNanos) {
+        Map<Integer, PartitionBounds> bounds = query(
+                Partitions.asOf(partitions.image(), topic),
+                List.copyOf(offsets.keySet()),
+                BoundsRequest.getDefaultInstance(),
+                deadlineNanos);
+        return Set.copyOf(Maps.filterEntries(offsets, offset -> {
+                    PartitionBounds one = bounds.get(offset.getKey());
+                    return one != null
+                            && offset.getValue() >= one.getLogStart() - one.getExpiredReadable()
+                            && offset.getValue() <= one.getLogStart()
+                            && offset.getValue() < one.getLogEnd();
+                })
+                .keySet());
+    }
+
+    private Map<Integer, PartitionBounds> query(
+            Topic topic, Numbers wanted, BoundsRequest options, long deadlineNanos) {
+        Topic now = Partitions.asOf(partitions.image(), topic);
+        return query(now, wanted.within(now.partitions().size()).boxed().toList(), options, deadlineNanos);
+    }
+
+    private Map<Integer, PartitionBounds> query(
+            Topic now, List<Integer> numbers, BoundsRequest options, long deadlineNanos) {
         return ItemResult.orThrow(router.await(
                 deadlineNanos,
                 scope -> router.byLeader(
@@ -103,13 +124,15 @@ record BoundsCalls(Partitions partitions, Router router) {
         BoundsResponse.Builder response = BoundsResponse.newBuilder();
         for (PartitionStatus status : led.partitions(topic, wanted::contains)) {
             RetentionOutlook retention = led.starts().outlook(status.id());
+            long first = led.starts().first(status.id());
             PartitionBounds.Builder bounds = response.addPartitionsBuilder()
                     .setNumber(status.id().number())
                     .setLogStart(
                             request.getSinceMillis() > 0
                                     ? led.offsetAtTime(status.id(), request.getSinceMillis())
                                             .offset()
-                                    : led.starts().first(status.id()))
+                                    : first)
+                    .setExpiredReadable(Math.max(0, first - status.logStart()))
                     .setLogEnd(status.logEnd())
                     .setRecords(status.records())
                     .setBytes(status.bytes())

@@ -39,9 +39,10 @@ public record PositionStanding(
      * @param leaderEpoch of the last record before the position; -1: not known
      * @param isCommitted false: no client committed the position, it is where the group began
      * @param isPending whether an open transaction has an offset for the position
+     * @param startOfReset if the position is a reset, the log start that clients are offered now; else 0
      */
-    public record Commit(int leaderEpoch, String metadata, boolean isCommitted, boolean isPending) {
-        public static final Commit NONE = new Commit(-1, "", false, false);
+    public record Commit(int leaderEpoch, String metadata, boolean isCommitted, boolean isPending, long startOfReset) {
+        public static final Commit NONE = new Commit(-1, "", false, false, 0);
     }
 
     /** The records that the group has not read yet; never negative. */

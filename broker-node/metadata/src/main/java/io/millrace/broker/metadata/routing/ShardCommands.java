@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -350,6 +351,15 @@ public final class ShardCommands {
     /** Returns the offsets and sizes of some of a topic's partitions, by number, from the leaders of their shards. */
     public Map<Integer, Bounds> bounds(Topic topic, Numbers wanted, long deadlineNanos) {
         return bounds.read(topic, wanted, 0, deadlineNanos);
+    }
+
+    /**
+     * Returns the partitions whose offset is that of their first record, or of an expired one that can still be read.
+     *
+     * @param offsets by partition number
+     */
+    public Set<Integer> atStart(Topic topic, Map<Integer, Long> offsets, long deadlineNanos) {
+        return bounds.atStart(topic, offsets, deadlineNanos);
     }
 
     /** Returns the number of stored records of a named producer's recent request, for each partition that has some. */
