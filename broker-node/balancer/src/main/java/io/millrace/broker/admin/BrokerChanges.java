@@ -15,7 +15,6 @@ import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.placement.Capacity;
 import io.millrace.broker.placement.Move;
 import io.millrace.common.Faults;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -35,9 +34,9 @@ import java.util.function.Predicate;
  * @param addShards adds the shards that the present number of brokers calls for
  */
 public record BrokerChanges(MetadataShard metadata, ClusterHealth health, LoadSurvey survey, Runnable addShards) {
-    /** Returns the same changes, which wait this long each time that they query the brokers. They query up to four times. */
-    public BrokerChanges within(Duration timeout) {
-        return new BrokerChanges(metadata, health.within(timeout), survey, addShards);
+    /** Returns the same changes, which query the brokers in this way. A change queries them up to four times. */
+    public BrokerChanges with(ClusterHealth queries) {
+        return new BrokerChanges(metadata, queries, survey, addShards);
     }
 
     /**

@@ -122,7 +122,7 @@ public final class ClusterCalls {
     }
 
     private BrokerChanges changes() {
-        return brokerChanges.within(queryTimeout(4));
+        return brokerChanges.with(health.within(queryTimeout(4)));
     }
 
     CanStopBrokerResponse canStop(CanStopBrokerRequest request) {
