@@ -110,4 +110,15 @@ class DefinitionsCommandsTest {
         run(millrace, 0, json.replace("KEY", "key-of-a-plugin"), "");
         assertThat(export(millrace)).contains("98765");
     }
+
+    @Test
+    void aMisspeltKeyFailsOnlyAPolicyThatRemovesMessages(Sandbox millrace) throws IOException {
+        String json =
+                ("{'policies':[{'name':'NAME-1','pattern':'NAME-1','definition':{'dead-letter-exchange':'NAME-kept'}},"
+                                + "{'name':'NAME-2','pattern':'NAME-2','definition':{'KEY':'VALUE','dead_letter_exchange':'failed'}}]}")
+                        .replace("NAME", millrace.name("policy"));
+        run(millrace, 5, json.replace("'KEY':'VALUE'", "'max-length':87654"), "");
+        assertThat(export(millrace)).contains("-kept").doesNotContain("87654");
+        run(millrace, 0, json.replace("'KEY':'VALUE'", "'overflow':'reject-publish'"), "");
+    }
 }

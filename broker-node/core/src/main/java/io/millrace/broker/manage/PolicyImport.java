@@ -64,8 +64,9 @@ final class PolicyImport {
     void plan(List<Item<PolicyDefinition>> policies) {
         for (Collection<Item<PolicyDefinition>> group :
                 Multimaps.index(policies, this::vhost).asMap().values()) {
-            List<Item<PolicyDefinition>> items = List.copyOf(group);
-            if (refusesMisspelling(items)) {
+            List<Item<PolicyDefinition>> items =
+                    group.stream().filter(item -> !refusesMisspelling(item)).toList();
+            if (items.isEmpty()) {
                 continue;
             }
             String obstacle = obstacle(items);
@@ -78,17 +79,21 @@ final class PolicyImport {
     }
 
     /** A policy without its dead-letter exchange, for example, would drop the messages that it was meant to keep. */
-    private boolean refusesMisspelling(List<Item<PolicyDefinition>> items) {
-        for (Item<PolicyDefinition> item : items) {
-            for (String key : item.value().definition().keySet()) {
-                Optional<PolicyKey> meant = PolicyKey.safeguardMeantBy(key);
-                if (meant.isPresent()) {
-                    String reason = "No policy of the virtual host is imported, because the " + item.title()
-                            + " has the unknown key " + Quote.of(key) + ", and could drop messages without it. Write '"
-                            + meant.get().text() + "'.";
-                    items.forEach(each -> report(each, Severity.FAILED, reason));
-                    return true;
-                }
+    private boolean refusesMisspelling(Item<PolicyDefinition> item) {
+        Collection<String> keys = item.value().definition().keySet();
+        if (keys.stream().noneMatch(PolicyKey::removesMessages)) {
+            return false;
+        }
+        for (String key : keys) {
+            Optional<PolicyKey> meant = PolicyKey.safeguardMeantBy(key);
+            if (meant.isPresent()) {
+                report(
+                        item,
+                        Severity.FAILED,
+                        "The key " + Quote.of(key)
+                                + " is unknown, and the policy could drop messages without it. Write '"
+                                + meant.get().text() + "'.");
+                return true;
             }
         }
         return false;

@@ -93,6 +93,11 @@ public enum PolicyKey {
                         .findFirst();
     }
 
+    /** Whether a policy with this key removes messages. */
+    public static boolean removesMessages(String key) {
+        return find(key).filter(PolicyKey::isLimit).isPresent();
+    }
+
     private static String letters(String key) {
         return key.toLowerCase(Locale.ROOT).replaceAll("[^a-z]", "");
     }
