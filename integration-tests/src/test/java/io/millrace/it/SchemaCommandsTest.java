@@ -241,9 +241,9 @@ final class SchemaCommandsTest {
         send(0, new byte[] {0, 0, 0, 0, 2, 6, 'a', 'd', 'a'}, new byte[1]);
         String advice = "topic erase orders --key-format base64 --key AAAAAAIGYWRh --yes";
 
-        assertThat(run(5, "topic erase orders --key ada --yes")).contains(advice);
+        assertThat(run(0, "topic erase orders --key ada --yes")).contains(advice);
         assertThat(run(0, advice)).contains("erased 1 record");
-        run(0, "topic erase orders --key ada --yes");
+        assertThat(run(0, "topic erase orders --key ada --yes")).doesNotContain(advice);
     }
 
     @Test

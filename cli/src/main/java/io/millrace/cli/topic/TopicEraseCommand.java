@@ -46,8 +46,7 @@ import picocli.CommandLine.Parameters;
             "  millrace topic erase accounts --key 4711 --key-format long --yes",
             "  millrace topic erase customers --partition 3 --offset 1048576 --yes",
             "",
-            "If no key has these bytes, but one with a schema decodes to them, the command prints how to erase it,"
-                    + " and the exit code is 5.",
+            "If no key has these bytes, but one with a schema decodes to them, the command prints how to erase it.",
             "",
             "An offline broker erases the records when it comes back online. In that case, the"
                     + " receipt lists the broker and the exit code is 4. It is safe to run the command again.",
@@ -127,9 +126,7 @@ final class TopicEraseCommand extends ListingCommand {
                 throw new CliException(
                         ExitCode.USAGE, "nothing was erased, because the key is not UTF-8 text. Pass it as UTF-8.");
             }
-            requireNoEncodedKey(client, Objects.requireNonNull(keyBytes));
-            printError("millrace: no records match this key; they may already have been erased."
-                    + " For an integer key, or one with a schema, use --key-format.");
+            printError("millrace: " + withoutMatch(encodedKeys(client, Objects.requireNonNull(keyBytes))));
         }
         ErasureReceipt.Backups backups = receipt.backups();
         return receipt.isComplete() && (backups == null || backups.keptBy().isEmpty())
@@ -138,11 +135,11 @@ final class TopicEraseCommand extends ListingCommand {
     }
 
     /** A search also finds the keys that decode to the text. Their records must not seem to be erased. */
-    private void requireNoEncodedKey(MillraceClient client, byte[] text) {
+    private Set<String> encodedKeys(MillraceClient client, byte[] text) {
         Set<String> keys = new TreeSet<>();
         try {
             if (client.schemas().list().isEmpty()) {
-                return;
+                return keys;
             }
             SearchProgress end = client.search(name).key(text).run(record -> {
                 if (record.key() != null && !Arrays.equals(record.key(), text)) {
@@ -155,15 +152,18 @@ final class TopicEraseCommand extends ListingCommand {
         } catch (MillraceException e) {
             printError("millrace: could not check for keys with a schema: " + e.getMessage());
         }
-        if (!keys.isEmpty()) {
-            throw new CliException(
-                    ExitCode.REFUSED,
-                    "records with this key remain, because it is stored with a schema. Erase them as follows, and repeat this command:"
-                            + keys.stream()
-                                    .map(one -> "\n  millrace topic erase " + name + " --key-format base64 --key " + one
-                                            + " --yes")
-                                    .collect(Collectors.joining()));
+        return keys;
+    }
+
+    private String withoutMatch(Set<String> encodedKeys) {
+        if (encodedKeys.isEmpty()) {
+            return "no records match this key; they may already have been erased."
+                    + " For an integer key, or one with a schema, use --key-format.";
         }
+        return "records with this key remain, because it is stored with a schema. Erase them as follows, and repeat this command:"
+                + encodedKeys.stream()
+                        .map(one -> "\n  millrace topic erase " + name + " --key-format base64 --key " + one + " --yes")
+                        .collect(Collectors.joining());
     }
 
     private static double done(int some, int all) {
