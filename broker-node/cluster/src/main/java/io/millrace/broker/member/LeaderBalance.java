@@ -142,6 +142,12 @@ final class LeaderBalance {
      */
     boolean leaveOutdatedMetadata() {
         IntFunction<Optional<BrokerStatus>> others = askedOnce();
+        if (image.get().brokers().keySet().stream()
+                .filter(broker -> broker != self)
+                .flatMap(broker -> others.apply(broker).stream())
+                .noneMatch(MetadataOutage::knowsLeader)) {
+            return false;
+        }
         SortedMap<Integer, List<RaftVoter>> targets = targets(
                 shard -> shard != ShardEntry.METADATA_SHARD && own.leads(shard),
                 others,
@@ -152,12 +158,7 @@ final class LeaderBalance {
                     targets.keySet());
             handOverAll(targets).join();
         }
-        return shards.ids().stream().noneMatch(own::leads)
-                && image.get().brokers().keySet().stream()
-                        .filter(broker -> broker != self)
-                        .anyMatch(broker -> others.apply(broker)
-                                .filter(MetadataOutage::follows)
-                                .isPresent());
+        return shards.ids().stream().noneMatch(own::leads);
     }
 
     /**

@@ -38,6 +38,15 @@ final class MetadataOutage {
                                 && replica.leader() == Leadership.NO_LEADER);
     }
 
+    /**
+     * Whether another broker shows that the metadata has a leader. Only a replica of the metadata can, because a broker of an
+     * earlier release without one always seems to follow.
+     */
+    static boolean knowsLeader(BrokerStatus other) {
+        return follows(other)
+                && other.replicas().stream().anyMatch(replica -> replica.shard() == ShardEntry.METADATA_SHARD);
+    }
+
     void check() {
         failedChecks = isCurrent.getAsBoolean() ? 0 : Math.min(failedChecks + 1, PATIENCE_CHECKS);
         hasWithdrawn = failedChecks == PATIENCE_CHECKS && withdraw.getAsBoolean();

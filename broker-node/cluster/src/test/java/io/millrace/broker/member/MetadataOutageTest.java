@@ -2,7 +2,14 @@ package io.millrace.broker.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.cluster.BrokerAddresses;
 import io.millrace.broker.login.MetadataState;
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.ops.BrokerStatus;
+import io.millrace.broker.ops.Build;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -18,6 +25,26 @@ final class MetadataOutageTest {
     private MetadataState after(int checks) {
         IntStream.range(0, checks).forEach(check -> outage.check());
         return outage.state();
+    }
+
+    private static BrokerStatus leaderOf(int shard) {
+        return new BrokerStatus(
+                1,
+                List.of(LeaderStates.of(shard, 1, 2, List.of(), false)),
+                Map.of(),
+                BrokerAddresses.NONE,
+                Build.OWN,
+                0,
+                false,
+                OptionalLong.empty());
+    }
+
+    @Test
+    void onlyAReplicaOfTheMetadataShowsThatItHasALeader() {
+        assertThat(MetadataOutage.knowsLeader(leaderOf(ShardEntry.METADATA_SHARD)))
+                .isTrue();
+        assertThat(MetadataOutage.knowsLeader(leaderOf(1))).isFalse();
+        assertThat(MetadataOutage.follows(leaderOf(1))).isTrue();
     }
 
     @Test
