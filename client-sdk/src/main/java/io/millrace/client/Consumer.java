@@ -396,6 +396,8 @@ public final class Consumer implements AutoCloseable {
                             Waits.nanos(timeout),
                             config.maxPollRecords(),
                             (id, record, epoch) -> new RecordView(id, record, epoch).passTo(handler));
+        } catch (RecordView.HandlerException e) {
+            throw e.thrown;
         } catch (FaultException e) {
             throw Failures.of(e);
         }

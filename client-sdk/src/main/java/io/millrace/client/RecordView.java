@@ -1,11 +1,14 @@
 package io.millrace.client;
 
+import io.millrace.error.FaultException;
 import io.millrace.member.PartitionId;
 import io.millrace.record.BatchReader;
+import io.millrace.record.InvalidBatchException;
 import io.millrace.record.RecordHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +21,21 @@ public final class RecordView {
     private final int leaderEpoch;
     private @Nullable BatchReader record;
 
+    /** The defect that a method of this view has found in the record. */
+    private @Nullable InvalidBatchException defect;
+
+    /** Carries an exception of a handler to the caller of the poll, which would otherwise mistake it for its own. */
+    static final class HandlerException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        final RuntimeException thrown;
+
+        private HandlerException(RuntimeException thrown) {
+            super(thrown);
+            this.thrown = thrown;
+        }
+    }
+
     RecordView(PartitionId id, BatchReader record, int leaderEpoch) {
         this.id = id;
         this.record = record;
@@ -27,6 +45,8 @@ public final class RecordView {
     void passTo(java.util.function.Consumer<RecordView> handler) {
         try {
             handler.accept(this);
+        } catch (InvalidBatchException | FaultException e) {
+            throw e.equals(defect) ? e : new HandlerException(e);
         } finally {
             record = null;
         }
@@ -38,6 +58,16 @@ public final class RecordView {
                     "the view has expired with its handler; call copy() there to keep the record");
         }
         return record;
+    }
+
+    /** Returns a part of the record that is decoded on demand. */
+    private <T extends @Nullable Object> T decode(Function<BatchReader, T> part) {
+        try {
+            return part.apply(record());
+        } catch (InvalidBatchException e) {
+            defect = e;
+            throw e;
+        }
     }
 
     public int partition() {
@@ -54,17 +84,17 @@ public final class RecordView {
 
     /** Returns a new read-only buffer of the key, or null if there is none. */
     public @Nullable ByteBuffer key() {
-        return record().keyView();
+        return this.<@Nullable ByteBuffer>decode(BatchReader::keyView);
     }
 
     /** Returns a new read-only buffer of the value, or null if there is none. */
     public @Nullable ByteBuffer value() {
-        return record().valueView();
+        return this.<@Nullable ByteBuffer>decode(BatchReader::valueView);
     }
 
     /** Returns copies of the headers. */
     public List<Header> headers() {
-        List<RecordHeader> headers = record().headers();
+        List<RecordHeader> headers = decode(BatchReader::headers);
         if (headers.isEmpty()) {
             return List.of();
         }
@@ -75,8 +105,7 @@ public final class RecordView {
 
     /** Returns the record with arrays that the caller owns. */
     public ConsumerRecord copy() {
-        BatchReader at = record();
-        return new ConsumerRecord(
-                id.topic(), id.partition(), at.offset(), at.timestamp(), at.key(), at.value(), headers(), leaderEpoch);
+        return decode(at -> new ConsumerRecord(
+                id.topic(), id.partition(), at.offset(), at.timestamp(), at.key(), at.value(), headers(), leaderEpoch));
     }
 }

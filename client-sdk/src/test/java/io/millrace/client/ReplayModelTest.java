@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import io.millrace.error.ErrorCode;
+import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
+import io.millrace.record.InvalidBatchException;
 import io.millrace.replay.ReplayPlan;
 import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.Seeds;
@@ -283,16 +286,21 @@ class ReplayModelTest {
             }
         }
 
-        /** The handler sometimes throws, because it calls the consumer. Its record must then come again. */
+        /** The handler sometimes throws, also exceptions of the types that the client uses. Its record must then come again. */
         private List<ConsumerRecord> pollViews(Duration timeout) {
             List<ConsumerRecord> copies = new ArrayList<>();
             List<RecordView> views = new ArrayList<>();
+            RuntimeException own = random.nextBoolean()
+                    ? new InvalidBatchException(ErrorCode.INVALID_BATCH, "a batch inside the value")
+                    : Fault.of(ErrorCode.CORRUPT, "", "a fault of the handler").asException();
             try {
                 int count = consumer.pollViews(timeout, view -> {
                     if (random.nextInt(10) == 0) {
                         consumer.assign(List.of());
                     } else if (random.nextInt(20) == 0) {
                         consumer.close();
+                    } else if (random.nextInt(10) == 0) {
+                        throw own;
                     }
                     assertThat(view.value())
                             .isEqualTo(ByteBuffer.wrap(view.copy().value()))
@@ -303,6 +311,8 @@ class ReplayModelTest {
                 assertThat(copies).hasSize(count);
             } catch (IllegalStateException e) {
                 assertThat(e).hasMessageContaining("must not call its consumer");
+            } catch (InvalidBatchException | FaultException e) {
+                assertThat(e).isSameAs(own);
             }
             views.stream()
                     .findFirst()
