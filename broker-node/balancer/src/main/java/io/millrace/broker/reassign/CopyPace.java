@@ -6,7 +6,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Keeps a copy from delaying clients. Their writes wait behind an import in the target's log, so imports are small, and
  * a pause follows each. A copy goes at full speed if it would not catch up with its partitions in this way, or would
- * fall below a minimum rate: overloaded brokers need the move most. Pure.
+ * fall below a minimum rate: overloaded brokers need the move most. A distant target gets several imports at a time, and
+ * so about the rate of a near one. Pure.
  */
 final class CopyPace {
     static final int SMALL_BYTES = 256 << 10;
@@ -18,6 +19,9 @@ final class CopyPace {
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final int MIN_RATE_DIVISOR = 16;
 
+    /** The typical duration of an import between idle brokers of one site. */
+    private static final long NEAR_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
     /** Twice the appended bytes less the copied ones. While it is low, each pass has half the bytes of the last. */
     private long deficit;
 
@@ -26,6 +30,11 @@ final class CopyPace {
 
     private final long minBytesPerSecond;
     private long pauseNanos;
+
+    /** The shortest duration of an import, which depends on the distance rather than on the load. */
+    private long fastestNanos = Long.MAX_VALUE;
+
+    private int maxInFlight = 1;
 
     /** @param copyRate {@code cluster.copy-rate}, in bytes per second */
     CopyPace(long copyRate) {
@@ -36,14 +45,24 @@ final class CopyPace {
      * Notes an import, and returns how long to pause after it.
      *
      * @param appendedBytes that clients have written to the partitions since the previous call
+     * @param isOverlapped whether it was sent without waiting for the response
      */
-    long imported(long recordBytes, long tookNanos, long appendedBytes) {
+    long imported(long recordBytes, long tookNanos, long appendedBytes, boolean isOverlapped) {
+        int sharing = isOverlapped ? maxInFlight : 1;
+        fastestNanos = Math.min(fastestNanos, tookNanos);
+        maxInFlight = (int) Longs.constrainToRange(fastestNanos / NEAR_NANOS, 1, maxInFlight + 1L);
         deficit = Math.max(0, deficit + 2 * appendedBytes - recordBytes);
-        double demanded = (pauseNanos + tookNanos) / 1e9 * minBytesPerSecond;
+        double demanded = (pauseNanos + (double) tookNanos / sharing) / 1e9 * minBytesPerSecond;
         overdue = Longs.constrainToRange(Math.round(demanded + (double) (overdue - recordBytes)), 0, 2L * LARGE_BYTES);
-        pauseNanos =
-                isBehind() || recordBytes < SMALL_BYTES / 4 ? 0 : Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * tookNanos);
+        pauseNanos = isBehind() || recordBytes < SMALL_BYTES / 4
+                ? 0
+                : Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * tookNanos) / sharing;
         return pauseNanos;
+    }
+
+    /** Returns how many imports should be in flight together. */
+    int maxInFlight() {
+        return maxInFlight;
     }
 
     int importBytes() {

@@ -6,6 +6,7 @@ import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Grant;
 import io.millrace.broker.admission.Lane;
 import io.millrace.broker.host.RatePace;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
@@ -15,16 +16,21 @@ import io.millrace.internal.v1.ImportRequest;
 import io.millrace.internal.v1.ImportResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.replication.shard.Shard;
+import io.millrace.replication.shard.ShardReassignments;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** The call that carries imports to the leader of a target shard, and its throttle. Thread safe; calls block. */
+/** The call that carries imports to the leader of a target shard, and its throttle. Thread safe. */
 public final class Imports {
+    /** The imports of one source may take this fraction of the memory for requests. */
+    private static final int WINDOWS_PER_LANE = 4;
+
     private final Appends appends;
     private final Admission admission;
     private final Router router;
     private final RatePace pace;
+    private final ImportOrder order;
     private final long bytesPerSecond;
 
     /** Fair, so that the reassignments of this broker share the rate equally. */
@@ -37,7 +43,8 @@ public final class Imports {
         this.router = router;
         this.bytesPerSecond = bytesPerSecond;
         this.pace = new RatePace(bytesPerSecond, router.clock());
-        router.handlers().register(PeerServiceGrpc.getImportReassignedMethod(), this::accept);
+        this.order = new ImportOrder(router.clock());
+        router.handlers().registerAsync(PeerServiceGrpc.getImportReassignedMethod(), this::accept);
     }
 
     long copyRate() {
@@ -54,7 +61,7 @@ public final class Imports {
         }
     }
 
-    /** Makes one attempt. */
+    /** Makes one attempt, and blocks until it has ended. */
     ImportResponse send(ImportRequest request, long deadlineNanos) {
         return router.call(
                 CallTarget.shard(request.getShard()),
@@ -64,23 +71,55 @@ public final class Imports {
                 deadlineNanos);
     }
 
-    private ImportResponse accept(ImportRequest request, long deadlineNanos) {
+    /** Starts one attempt. */
+    CompletableFuture<ImportResponse> start(ImportRequest request, CallScope scope) {
+        return router.atLeader(
+                scope,
+                CallTarget.shard(request.getShard()),
+                CallPolicy.ONCE,
+                leader -> leader.call(PeerServiceGrpc.getImportReassignedMethod(), request));
+    }
+
+    /** Returns the memory for an import that waits for the target's, or null unless memory is plentiful. */
+    @Nullable
+    Grant reserve(long bytes) {
+        return admission.trySpare(Caller.BROKER, Lane.FORWARD, bytes);
+    }
+
+    private CompletableFuture<ImportResponse> accept(ImportRequest request, CallScope scope) {
         Formats.require(Formats.THIRD, appends.partitions().image(), "Moving partitions");
-        String resource = "shard/" + request.getShard();
         Shard target = appends.partitions().shard(request.getShard());
-        appends.requireSpace(target.id(), resource, request.getSerializedSize());
-        Supplier<ImportResponse> write =
-                () -> router.awaitLocal(target.reassignments().accept(request, deadlineNanos), resource, deadlineNanos);
+        appends.requireSpace(target.id(), resource(request), request.getSerializedSize());
         if (request.getUrgent()) {
-            return write.get(); // requests that wait for the end of the fence may hold all memory
+            return write(target, request, scope); // requests that wait for the end of the fence may hold all memory
         }
         CompletableFuture<Grant> granted = new CompletableFuture<>();
         Grant grant = admission.admit(
                 Caller.BROKER, Lane.APPEND, request.getSerializedSize(), Runnable::run, granted::complete);
-        try (grant) {
-            router.awaitLocal(granted, resource, deadlineNanos);
-            return write.get();
-        }
+        return resume(granted, request, scope)
+                .thenCompose(any -> write(target, request, scope))
+                .whenComplete((response, failure) -> grant.close());
+    }
+
+    private CompletableFuture<ImportResponse> write(Shard target, ImportRequest request, CallScope scope) {
+        long windowBytes =
+                Math.min(ShardReassignments.MAX_QUEUED_BYTES, admission.limitBytes(Lane.APPEND) / WINDOWS_PER_LANE);
+        return resume(order.turn(request), request, scope)
+                .thenCompose(any -> {
+                    var applied = target.reassignments().accept(request, scope.deadlineNanos());
+                    order.passed(request);
+                    return resume(applied, request, scope);
+                })
+                .thenApply(response ->
+                        response.toBuilder().setWindowBytes(windowBytes).build());
+    }
+
+    private static <T> CompletableFuture<T> resume(CompletableFuture<T> step, ImportRequest request, CallScope scope) {
+        return step.isDone() ? step : scope.resumeByDeadline(step, resource(request));
+    }
+
+    private static String resource(ImportRequest request) {
+        return "shard/" + request.getShard();
     }
 
     void stop() {

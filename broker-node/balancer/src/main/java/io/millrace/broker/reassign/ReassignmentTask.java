@@ -1,12 +1,15 @@
 package io.millrace.broker.reassign;
 
+import io.millrace.broker.admission.Grant;
 import io.millrace.broker.coordinator.LeaderTerm;
+import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.ImportRequest;
+import io.millrace.internal.v1.ImportResponse;
 import io.millrace.replication.reassignment.ReassignmentState;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
@@ -15,6 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -39,17 +43,24 @@ final class ReassignmentTask {
     private final Reassignments.Services services;
     private final BooleanSupplier isStopping;
     private final CopyPace pace;
+    private final ImportWindow window;
     private final Map<PartitionId, Long> logEnds = new HashMap<>();
     private volatile @Nullable ReassignmentState running;
     private volatile boolean isThrottled;
 
+    /** @param steps runs the steps of the imports that the task does not wait for */
     ReassignmentTask(
-            Reassignment reassignment, LeaderTerm term, Reassignments.Services services, BooleanSupplier isStopping) {
+            Reassignment reassignment,
+            LeaderTerm term,
+            Reassignments.Services services,
+            Executor steps,
+            BooleanSupplier isStopping) {
         this.reassignment = reassignment;
         this.term = term;
         this.services = services;
         this.isStopping = isStopping;
         this.pace = new CopyPace(services.imports().copyRate());
+        this.window = new ImportWindow(new TargetLink(steps));
     }
 
     void run() {
@@ -62,14 +73,15 @@ final class ReassignmentTask {
                 reassignment.target());
         ReassignmentState.Limits limits = services.limits().apply(reassignment.reason());
         Retry retry = services.router().retry(reassignment.target());
-        try (ReassignmentState state = term.shard()
-                .reassignments()
-                .export(
-                        reassignment.id(),
-                        reassignment.target(),
-                        reassignment.partitions(),
-                        reassignment.slots(),
-                        limits)) {
+        try (window;
+                ReassignmentState state = term.shard()
+                        .reassignments()
+                        .export(
+                                reassignment.id(),
+                                reassignment.target(),
+                                reassignment.partitions(),
+                                reassignment.slots(),
+                                limits)) {
             running = state;
             while (isOpen() && term.isCurrent() && !isStopping.getAsBoolean()) {
                 try {
@@ -124,12 +136,33 @@ final class ReassignmentTask {
         return named;
     }
 
+    /** Sends an import, or waits for an earlier one to make room. The state then repeats the action. */
     private void send(ReassignmentState state, ImportRequest request) {
-        boolean isFenced = isFenced(state);
-        long begun = nanos();
-        state.imported(services.imports().send(request, deadline(isFenced ? FENCED_CALL_NANOS : CALL_NANOS)));
+        int maxInFlight = pace.maxInFlight();
+        if (state.mayReportEarly() && maxInFlight > 1 && window.size() < maxInFlight && window.offer(request)) {
+            state.imported(ImportResponse.getDefaultInstance());
+        } else if (window.size() > 0) {
+            ImportWindow.Reply reply = window.awaitOldest(request.getTimeMicros());
+            if (reply != null) {
+                pauseAfter(state, reply.request(), reply.tookNanos(), true);
+            }
+        } else {
+            long begun = nanos();
+            ImportResponse response = services.imports().send(request, importDeadline(request));
+            window.resize(response);
+            state.imported(response);
+            pauseAfter(state, request, nanos() - begun, false);
+        }
+    }
+
+    private long importDeadline(ImportRequest request) {
+        return deadline(request.getUrgent() ? FENCED_CALL_NANOS : CALL_NANOS);
+    }
+
+    private void pauseAfter(ReassignmentState state, ImportRequest request, long tookNanos, boolean isOverlapped) {
         services.stats().sent(request.getSerializedSize());
-        long pause = pace.imported(request.getCommand().getBatchesLength(), nanos() - begun, newlyAppendedBytes());
+        long pause =
+                pace.imported(request.getCommand().getBatchesLength(), tookNanos, newlyAppendedBytes(), isOverlapped);
         // What is appended during a pause at the end of a pass might have to be copied behind the fence.
         if (state.progress().step() == ReassignmentState.Step.COPYING_RECORDS && pause > 0) {
             await(new CompletableFuture<>(), pause);
@@ -209,5 +242,31 @@ final class ReassignmentTask {
 
     static String name(ReassignmentState.Step step) {
         return step.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    }
+
+    private final class TargetLink implements ImportWindow.Link {
+        private final Executor steps;
+
+        TargetLink(Executor steps) {
+            this.steps = steps;
+        }
+
+        @Override
+        public @Nullable Grant reserve(long bytes) {
+            return services.imports().reserve(bytes);
+        }
+
+        @Override
+        public CompletableFuture<ImportWindow.Reply> send(ImportRequest request) {
+            long begun = nanos();
+            return services.imports()
+                    .start(request, new CallScope(steps, services.router().clock(), importDeadline(request)))
+                    .thenApply(response -> new ImportWindow.Reply(request, response, nanos() - begun));
+        }
+
+        @Override
+        public ImportWindow.Reply await(CompletableFuture<ImportWindow.Reply> attempt) {
+            return services.router().awaitLocal(attempt, "shard/" + reassignment.target(), deadline(CALL_NANOS));
+        }
     }
 }

@@ -71,7 +71,7 @@ public final class Reassignments implements Coordinator, AutoCloseable {
 
     /**
      * @param copies runs the tasks, which may take hours
-     * @param endings applies the outcomes, for which fenced partitions wait
+     * @param endings applies the outcomes, for which fenced partitions wait. It also runs the short steps of imports
      */
     public Reassignments(
             Services services, Routes routes, CoordinatorThread thread, Executor copies, Executor endings) {
@@ -172,7 +172,7 @@ public final class Reassignments implements Coordinator, AutoCloseable {
             return;
         }
         if (one.isOpen()) {
-            ReassignmentTask task = new ReassignmentTask(one, term, services, () -> isStopping);
+            ReassignmentTask task = new ReassignmentTask(one, term, services, endings, () -> isStopping);
             tasks.put(shard, task);
             run(job, copies, task::run, () -> tasks.remove(shard, task));
         } else {

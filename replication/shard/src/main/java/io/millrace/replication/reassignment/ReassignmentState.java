@@ -165,6 +165,15 @@ public final class ReassignmentState implements AutoCloseable {
         return action;
     }
 
+    /**
+     * Returns whether the caller may report the pending {@link Send} as imported before the target has responded. It must
+     * then repeat it until it is applied. The last import of a pass never may, and the target applies that only after all
+     * earlier ones, so no fence or commit depends on such a report.
+     */
+    public boolean mayReportEarly() {
+        return step != Step.PREPARING && !isPassComplete;
+    }
+
     /** Reports the target's response to a {@link Send}. */
     public void imported(ImportResponse response) {
         if (pending instanceof Send send && !response.getAgain()) {

@@ -60,7 +60,7 @@ public final class ShardReassignments {
     private static final long MAX_TIME_DIFFERENCE_MICROS = 5_000_000;
 
     /** Imports give way to clients while the write queue is larger. */
-    private static final long MAX_QUEUED_BYTES = 8 << 20;
+    public static final long MAX_QUEUED_BYTES = 8 << 20;
 
     /** A rewrite that takes longer to stop may cancel the reassignment. */
     private static final long REWRITE_SECONDS = 20;

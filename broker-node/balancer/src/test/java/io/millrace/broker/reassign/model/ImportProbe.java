@@ -1,11 +1,13 @@
 package io.millrace.broker.reassign.model;
 
+import com.google.common.base.Throwables;
 import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.layout.Reassignment;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.error.FaultException;
+import io.millrace.internal.v1.ImportCommand;
 import io.millrace.internal.v1.ImportRequest;
 import io.millrace.internal.v1.ImportResponse;
 import io.millrace.internal.v1.ImportStep;
@@ -18,6 +20,8 @@ import io.millrace.replication.state.reassignment.ReassignmentPayloads;
 import io.millrace.testing.Simulation;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -26,12 +30,17 @@ final class ImportProbe {
     private static final MethodDescriptor<ImportRequest, ImportResponse> METHOD =
             PeerServiceGrpc.getImportReassignedMethod();
 
+    private static final int EARLIER_BROKER = 3;
+
     /** The router with which the real handler registers. */
     final Router router;
 
     private final SimulatedCluster cluster;
     private final Simulation simulation;
     private final SteppedBroker broker;
+
+    /** The unanswered imports that were sent before their predecessors were confirmed. */
+    private final Set<ImportCommand> overlapping = new HashSet<>();
 
     ImportProbe(SimulatedCluster cluster, SteppedBroker broker) {
         this.cluster = cluster;
@@ -62,19 +71,41 @@ final class ImportProbe {
         fenceLate(Import.of(request.getCommand()));
         Shard target = broker.partitions.shard(request.getShard());
         long before = target.time().nowMillis();
-        AtomicBoolean mustRefuse = new AtomicBoolean(
-                cluster.isLeader(target) && cluster.invariants.row(target.id()).hasEnded(id));
+        // An import that overlaps may wait for its turn before it is checked.
+        AtomicBoolean mustRefuse = new AtomicBoolean(!request.getOverlaps()
+                && cluster.isLeader(target)
+                && cluster.invariants.row(target.id()).hasEnded(id));
         // This runs as soon as the handler has returned, or waits for the log.
         simulation.after(0, () -> {
             Invariants.require(target.time().nowMillis() - before <= 5_001, "an import has let records expire early");
             Invariants.require(!mustRefuse.get(), "records that may be erased enter the log again");
         });
+        if (request.getOverlaps()) {
+            overlapping.add(request.getCommand());
+            cluster.mostOverlappingImports = Math.max(cluster.mostOverlappingImports, overlapping.size());
+        }
+        return handle(request, scope).whenComplete((response, failure) -> {
+            overlapping.remove(request.getCommand());
+            if (failure != null) {
+                mustRefuse.set(false);
+                if (Throwables.getRootCause(failure) instanceof FaultException e) {
+                    simulation.after(0, () -> cluster.invariants.checkRefusal(id, e.fault()));
+                }
+            }
+        });
+    }
+
+    /** One broker behaves as those of earlier releases, which neither offer a window nor restore the order. */
+    private CompletableFuture<ImportResponse> handle(ImportRequest request, CallScope scope) {
         try {
-            return router.handlers().call(METHOD, request, scope);
+            return broker.member.id() != EARLIER_BROKER
+                    ? router.handlers().call(METHOD, request, scope)
+                    : router.handlers()
+                            .call(METHOD, request.toBuilder().clearOverlaps().build(), scope)
+                            .thenApply(response ->
+                                    response.toBuilder().clearWindowBytes().build());
         } catch (FaultException e) {
-            mustRefuse.set(false);
-            cluster.invariants.checkRefusal(id, e.fault());
-            throw e;
+            return CompletableFuture.failedFuture(e);
         }
     }
 

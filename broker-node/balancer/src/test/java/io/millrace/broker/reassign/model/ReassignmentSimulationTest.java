@@ -33,6 +33,7 @@ class ReassignmentSimulationTest {
     void manySeedsCommitAndCancelReassignments() {
         int commits = 0;
         int cancellations = 0;
+        int overlapping = 0;
         for (int seed = 0; seed < SEEDS; seed++) {
             SimulatedCluster cluster = new SimulatedCluster(seed);
             try {
@@ -42,10 +43,12 @@ class ReassignmentSimulationTest {
             }
             commits += cluster.invariants.commits();
             cancellations += cluster.invariants.cancellations();
+            overlapping = Math.max(overlapping, cluster.mostOverlappingImports);
         }
         System.out.println(
                 "scale: " + SEEDS + " seeds, " + commits + " reassignments committed, " + cancellations + " cancelled");
         assertThat(commits).isGreaterThan(2 * SEEDS);
         assertThat(cancellations).isGreaterThan(SEEDS);
+        assertThat(overlapping).as("imports in flight at one target").isGreaterThan(2);
     }
 }

@@ -63,6 +63,7 @@ final class SimulatedCluster implements SteppedCluster.Observer {
     private final List<ClusterImage> images = new ArrayList<>();
     private final MetadataShard admin;
     private final Clients clients;
+    int mostOverlappingImports;
     private int lostTermFiles;
     private int tick;
 
