@@ -29,6 +29,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -132,6 +133,54 @@ final class OffloadedBlocksTest {
         }
         await().until(() ->
                 blocks("orders").stream().allMatch(place("orders").shard().blockIndex()::isOffloaded));
+    }
+
+    /** Leaves this many offloaded blocks of the topic orders, each in its own pack. */
+    private void offloadBlocks(int count) {
+        broker.createTopic("orders", 1);
+        setRetention(Duration.ofMinutes(5)); // prevents merges
+        for (int i = 0; i < count; i++) {
+            publish(broker, "orders", "key", "record");
+            backUp(broker);
+        }
+        offload("orders");
+        setRetention(Duration.ofDays(7));
+    }
+
+    /** Runs an action on another thread, and holds its requests for packs until four are in flight. */
+    private void assertOverlaps(FaultyStore.Operation operation, Runnable action) {
+        FaultyStore.Rule held = store.faults.hold(operation, "/packs/");
+        CompletableFuture<?> done = CompletableFuture.runAsync(action, task -> new Thread(task).start());
+        try {
+            await().until(() -> held.hits() >= 4);
+        } finally {
+            held.end();
+        }
+        assertThat(done).succeedsWithin(Duration.ofMinutes(1));
+    }
+
+    @Test
+    void aMergeReadsSeveralBlocksAtOnce() {
+        offloadBlocks(16);
+        publish(broker, "orders", "key", "record");
+
+        assertOverlaps(FaultyStore.Operation.GET, () -> backUp(broker));
+
+        assertThat(blocks("orders")).extracting(ExtentRow::baseOffset).containsExactly(0L, 16L);
+    }
+
+    @Test
+    void aRepackReadsSeveralBlocksAtOnce() {
+        offloadBlocks(4);
+
+        assertOverlaps(FaultyStore.Operation.GET, () -> {
+            var unused = broker.broker.tieredStorage().init(Caller.BROKER);
+            await().until(() -> {
+                backUp(broker);
+                return blocks("orders").stream()
+                        .allMatch(block -> block.location().pack().repository() == 2);
+            });
+        });
     }
 
     @Test

@@ -1,5 +1,8 @@
 package io.millrace.tiered.upload;
 
+import com.google.common.collect.FluentIterable;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Iterators;
 import io.millrace.error.FaultException;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.shard.ShardSnapshot;
@@ -9,9 +12,12 @@ import io.millrace.replication.state.tier.BlockPlan;
 import io.millrace.replication.state.tier.BlockPlans;
 import io.millrace.storage.index.ExtentRow;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -27,6 +33,9 @@ final class BlockRewrites {
     // For all shards of a broker together:
     private static final Duration REPACK_TIME = Duration.ofSeconds(30);
     private static final Duration MERGE_TIME = Duration.ofSeconds(5);
+
+    /** The read buffer cannot load more blocks at a time. */
+    private static final int READ_AHEAD_BLOCKS = 16;
 
     private final Run run;
     private final Shard shard;
@@ -59,22 +68,33 @@ final class BlockRewrites {
 
     private boolean repack() {
         long end = run.endOfShare(REPACK_TIME.toNanos());
-        for (Partition partition : snapshot.partitions()) {
-            run.check();
-            for (ExtentRow block : BlockRows.all(snapshot.rows(), partition)) {
-                if (run.vacated().contains(block.location().pack())) {
-                    if (rewritten > 0 && run.hasPassed(end)) {
-                        return false;
-                    }
-                    rewrite(BlockPlans.copy(snapshot.rows(), partition, block));
-                }
+        Iterator<BlockPlan> plans = Iterables.concat(Iterables.transform(snapshot.partitions(), this::vacated))
+                .iterator();
+        Queue<BlockPlan> next = new ArrayDeque<>();
+        while (plans.hasNext() || !next.isEmpty()) {
+            if (rewritten > 0 && run.hasPassed(end)) {
+                return false;
             }
+            Iterators.addAll(next, Iterators.limit(plans, READ_AHEAD_BLOCKS - next.size()));
+            snapshot.readAhead(next.stream()
+                    .filter(this::mayRewrite)
+                    .flatMap(plan -> plan.extents().stream())
+                    .toList());
+            rewrite(next.remove());
         }
         return true;
     }
 
+    /** Returns the copies of a partition's blocks in vacated packs. Each is planned when the iterator reaches it. */
+    private Iterable<BlockPlan> vacated(Partition partition) {
+        run.check();
+        return FluentIterable.from(BlockRows.all(snapshot.rows(), partition))
+                .filter(block -> run.vacated().contains(block.location().pack()))
+                .transform(block -> BlockPlans.copy(snapshot.rows(), partition, block));
+    }
+
     /**
-     * Local blocks come first. A merge of offloaded ones waits for a request for each, and would leave no time to merge
+     * Local blocks come first. A merge of offloaded ones waits for the object store, and would leave no time to merge
      * the local ones before they are offloaded too.
      */
     private void merge(List<Partition> partitions) {
@@ -112,17 +132,22 @@ final class BlockRewrites {
     }
 
     /** Replacing an offloaded block would cancel a reassignment, and make a comparison of replicas inconclusive. */
+    private boolean mayRewrite(BlockPlan plan) {
+        if (plan.extents().isEmpty() || !run.isSettled(plan.id())) {
+            return false;
+        }
+        ExtentRow first = plan.extents().get(0);
+        return !first.isOffloaded()
+                || !(shard.starts().isHeld()
+                        || unreadable.contains(first.location().pack().repository()));
+    }
+
     private void rewrite(BlockPlan plan) {
         run.check();
-        if (plan.extents().isEmpty() || !run.isSettled(plan.id())) {
+        if (!mayRewrite(plan)) {
             return;
         }
         ExtentRow first = plan.extents().get(0);
-        if (first.isOffloaded()
-                && (shard.starts().isHeld()
-                        || unreadable.contains(first.location().pack().repository()))) {
-            return;
-        }
         List<ShardSnapshot.BuiltBlock> blocks;
         try {
             blocks = snapshot.read(plan);

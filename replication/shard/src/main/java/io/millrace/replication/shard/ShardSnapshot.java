@@ -92,6 +92,9 @@ public final class ShardSnapshot implements AutoCloseable {
         ByteBuffer bytes = ByteBuffer.allocate(plan.length());
         int first = 0;
         for (int i = 0; i <= extents.size(); i++) {
+            if (i + 1 < extents.size() && extents.get(i).isOffloaded()) {
+                readAhead(extents.subList(i, extents.size()));
+            }
             ByteBuffer batches = i == extents.size() ? null : sound(plan.id(), extents.get(i), epochs);
             if (batches != null) {
                 ByteBuffer gap = i == first ? null : plan.gapBefore(i);
@@ -110,6 +113,13 @@ public final class ShardSnapshot implements AutoCloseable {
             }
         }
         return blocks;
+    }
+
+    /** Begins to load those of these extents that are offloaded, as far as the read buffer has spare memory. */
+    public void readAhead(List<ExtentRow> extents) {
+        shard.blockLoader()
+                .source()
+                .readAhead(extents.stream().filter(ExtentRow::isOffloaded).toList());
     }
 
     /** Returns the verified batches of an extent; null: they are lost. */
