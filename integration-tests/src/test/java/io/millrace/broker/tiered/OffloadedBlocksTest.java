@@ -184,6 +184,18 @@ final class OffloadedBlocksTest {
     }
 
     @Test
+    void allShardsUploadAtOnceIfTheMemorySuffices() {
+        broker.close();
+        broker = store.start(directory.resolve("large"), "storage.shards=4", "limits.bytes-in-flight=384MiB");
+        for (int i = 0; i < 4; i++) {
+            broker.createTopic("topic-" + i, 1);
+            publish(broker, "topic-" + i, "key", "record");
+        }
+
+        assertOverlaps(FaultyStore.Operation.PUT, () -> backUp(broker));
+    }
+
+    @Test
     void verificationsReadAhead() {
         broker.createTopic("orders", 1);
         for (int i = 0; i < 10; i++) {

@@ -57,6 +57,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
         PeriodicTasks tasks = host.newTasks("object store tasks");
         BackupServices services = new BackupServices(
                 repositories,
+                store.buffer().background(),
                 role.router(),
                 config.interval(),
                 () -> host.clusterSettings().retention().backups(),
@@ -101,7 +102,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
                 role.own().shards()::shards,
                 services.repositories(),
                 host.topicConfigs(),
-                parts.pool("uploads", Uploads.THREADS),
+                parts.pool("uploads", Uploads.threads(host.config().limits().bytesInFlight())),
                 host.metrics()
                         .times("millrace.backup.write.delay", "Time for which a snapshot delays the writes of a shard"),
                 services.random(),

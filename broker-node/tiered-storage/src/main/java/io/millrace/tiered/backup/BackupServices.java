@@ -1,6 +1,7 @@
 package io.millrace.tiered.backup;
 
 import io.millrace.broker.metadata.routing.Router;
+import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.Repositories;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -17,6 +18,7 @@ import java.util.random.RandomGenerator;
  */
 public record BackupServices(
         Repositories repositories,
+        OverlappedReads requests,
         Router router,
         Duration interval,
         Supplier<Duration> retention,

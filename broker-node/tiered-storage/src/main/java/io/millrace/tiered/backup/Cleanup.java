@@ -161,7 +161,8 @@ record Cleanup(
             status.kept(oldest.id());
             return committed;
         };
-        long deleted = new GarbageCollector(repository, number(repository), check).collect(oldest, commit);
+        long deleted = new GarbageCollector(repository, number(repository), services.requests(), check)
+                .collect(oldest, commit);
         if (deleted > 0) {
             LOG.info(
                     "Deleted {} objects that precede restore point {}",

@@ -1,5 +1,6 @@
 package io.millrace.tiered.gc;
 
+import com.google.common.collect.Iterators;
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
@@ -8,6 +9,7 @@ import io.millrace.objects.format.Repository;
 import io.millrace.objects.format.SnapshotPart;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.storage.PackId;
+import io.millrace.tiered.repository.OverlappedReads;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -22,9 +24,11 @@ import java.util.stream.Stream;
  * interrupted is simply repeated. Blocks.
  *
  * @param number that the cluster's rows use for the repository
- * @param check throws if the work is to end
+ * @param check throws if the work is to end. It runs on any thread
  */
-public record GarbageCollector(Repository repository, int number, Runnable check) {
+public record GarbageCollector(Repository repository, int number, OverlappedReads requests, Runnable check) {
+    private static final int PAGE_KEYS = 1_000;
+
     /**
      * Deletes what precedes a restore point, and returns how many objects that were. Nothing is deleted if the restore
      * point cannot be read.
@@ -41,16 +45,12 @@ public record GarbageCollector(Repository repository, int number, Runnable check
         var unused = commit.get();
 
         List<ObjectId> locks = new ArrayList<>(repository.lockIds());
-        long deleted = 0;
         List<ManifestId> earlier = repository
                 .manifests(0)
                 .takeWhile(point -> point.number() < kept)
                 .filter(point -> !CollectionRules.isLocked(point.number(), locks))
                 .toList();
-        for (ManifestId point : earlier) {
-            delete(repository.manifestKey(point));
-            deleted++;
-        }
+        long deleted = delete(earlier.stream().map(repository::manifestKey));
         // A restore writes its lock, and then checks its manifest. In the opposite order, one of the two sees the
         // other.
         locks.addAll(repository.lockIds());
@@ -70,22 +70,23 @@ public record GarbageCollector(Repository repository, int number, Runnable check
 
     private long deleteUnnamed(
             Stream<Repository.Listed> listing, long kept, List<ObjectId> locks, Predicate<ObjectId> isNamed) {
-        long deleted = 0;
-        Iterator<Repository.Listed> objects =
-                listing.takeWhile(object -> object.id().number() < kept).iterator();
-        while (objects.hasNext()) {
-            Repository.Listed object = objects.next();
-            if (CollectionRules.isCollectable(object.id(), kept, locks)
-                    && !(object.complete() && isNamed.test(object.id()))) {
-                delete(object.key());
-                deleted++;
-            }
-        }
-        return deleted;
+        return delete(listing.takeWhile(object -> object.id().number() < kept)
+                .filter(object -> CollectionRules.isCollectable(object.id(), kept, locks)
+                        && !(object.complete() && isNamed.test(object.id())))
+                .map(Repository.Listed::key));
     }
 
-    private void delete(String key) {
-        check.run();
-        repository.delete(key);
+    /** Deletes several objects at a time, and returns their number when all are deleted. */
+    private long delete(Stream<String> keys) {
+        long deleted = 0;
+        Iterator<List<String>> pages = Iterators.partition(keys.iterator(), PAGE_KEYS);
+        while (pages.hasNext()) {
+            deleted += Iterators.size(requests.map(pages.next(), key -> 0, key -> {
+                check.run();
+                repository.delete(key);
+                return key;
+            }));
+        }
+        return deleted;
     }
 }

@@ -33,7 +33,7 @@ public record OverlappedReads(Admission admission) {
      * Returns the results in the order of the items, for one thread. The iterator blocks, and throws the exception of a
      * read in its place. It may be abandoned.
      *
-     * @param read must have no side effects, and its result must not keep the bytes
+     * @param read may still run after the iterator is abandoned. Its result must not keep the bytes
      */
     public <I, R> Iterator<R> map(List<I> items, ToLongFunction<I> bytes, Function<I, R> read) {
         return new AbstractIterator<>() {

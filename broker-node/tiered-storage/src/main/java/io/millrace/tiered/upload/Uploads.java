@@ -1,5 +1,6 @@
 package io.millrace.tiered.upload;
 
+import com.google.common.primitives.Longs;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.leader.PeerHandlers;
@@ -16,6 +17,7 @@ import io.millrace.internal.v1.QueryBackupRequest;
 import io.millrace.internal.v1.QueryBackupResponse;
 import io.millrace.internal.v1.StartBackupRequest;
 import io.millrace.internal.v1.StartBackupResponse;
+import io.millrace.objects.format.PackWriter;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.shard.ShardSnapshot;
@@ -46,8 +48,13 @@ public final class Uploads implements AutoCloseable {
     /** A backup starts no upload after this time, because its view of a shard keeps the segment files. */
     public static final Duration MAX_DURATION = Duration.ofMinutes(5);
 
-    /** Each has one pack in memory. */
-    public static final int THREADS = 2;
+    private static final int MIN_THREADS = 2;
+
+    /** A broker leads this many shards by default at most, and a shard uploads on one thread. */
+    private static final int MAX_THREADS = 8;
+
+    /** The packs in memory may have this fraction of the size of the requests and responses. */
+    private static final int MEMORY_PART = 3;
 
     private static final Logger LOG = LoggerFactory.getLogger(Uploads.class);
     private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -94,6 +101,12 @@ public final class Uploads implements AutoCloseable {
         this.random = random;
         this.nanos = nanos;
         this.clock = clock;
+    }
+
+    /** Returns the number of threads that suits {@code limits.bytes-in-flight}. Each has one pack in memory. */
+    public static int threads(long bytesInFlight) {
+        return (int)
+                Longs.constrainToRange(bytesInFlight / MEMORY_PART / PackWriter.TARGET_BYTES, MIN_THREADS, MAX_THREADS);
     }
 
     public void register(PeerHandlers handlers) {

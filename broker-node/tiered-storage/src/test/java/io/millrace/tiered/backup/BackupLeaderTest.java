@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.objects.store.DirectoryStore;
+import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.Repositories;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +25,7 @@ class BackupLeaderTest {
             new StoreRegistration(1, metadata.admin(), repositories).register();
             BackupServices services = new BackupServices(
                     repositories,
+                    OverlappedReads.NONE,
                     Router.standalone(() -> ClusterImage.EMPTY, () -> 0),
                     Duration.ofMinutes(1),
                     () -> Duration.ofDays(1),

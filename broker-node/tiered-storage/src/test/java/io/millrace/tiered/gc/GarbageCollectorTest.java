@@ -19,12 +19,14 @@ import io.millrace.objects.format.Repository;
 import io.millrace.objects.format.SnapshotWriter;
 import io.millrace.objects.store.DirectoryStore;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.tiered.repository.OverlappedReads;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -66,6 +68,29 @@ class GarbageCollectorTest {
         assertThat(repository.manifests(0)).containsExactly(second.id());
         assertThat(repository.packs().map(Repository.Listed::id)).containsExactly(SECOND_PACK);
         assertThat(repository.snapshotParts()).hasSize(1);
+    }
+
+    @Test
+    void deletesSeveralObjectsAtOnce() {
+        for (int i = 1; i < 20; i++) {
+            repository.putPack(new ObjectId(1, i), new PackWriter());
+        }
+        Executor threads = task -> new Thread(task).start();
+        OverlappedReads requests = new OverlappedReads((bytes, request) -> {
+            threads.execute(request);
+            return true;
+        });
+        var collector =
+                new GarbageCollector(new Repository(slowStore, repository.id()), REPOSITORY, requests, () -> {});
+        FaultyStore.Rule deletions = slowStore.hold(Operation.DELETE, "/packs/");
+
+        var collection =
+                CompletableFuture.supplyAsync(() -> collector.collect(second, () -> BackupState.NONE), threads);
+        await().atMost(TIMEOUT).until(() -> deletions.hits() == OverlappedReads.WINDOW);
+        deletions.end();
+
+        assertThat(collection).succeedsWithin(TIMEOUT).isEqualTo(22L);
+        assertThat(repository.packs().map(Repository.Listed::id)).containsExactly(SECOND_PACK);
     }
 
     @Test
@@ -118,7 +143,7 @@ class GarbageCollectorTest {
                 .setOwnObjects(1)
                 .setEndedAfter(2)
                 .build());
-        GarbageCollector collector = new GarbageCollector(repository, REPOSITORY, () -> {});
+        GarbageCollector collector = new GarbageCollector(repository, REPOSITORY, OverlappedReads.NONE, () -> {});
 
         collector.collect(second, () -> state);
         new DeadPacks(repository, REPOSITORY, partition -> 0, () -> {}).delete(second, () -> state);
@@ -138,7 +163,8 @@ class GarbageCollectorTest {
     }
 
     private static long collect(Repository repository, Manifest oldestKept) {
-        return new GarbageCollector(repository, REPOSITORY, () -> {}).collect(oldestKept, () -> BackupState.NONE);
+        return new GarbageCollector(repository, REPOSITORY, OverlappedReads.NONE, () -> {})
+                .collect(oldestKept, () -> BackupState.NONE);
     }
 
     private Manifest writeRestorePoint(long number, ObjectId pack) {

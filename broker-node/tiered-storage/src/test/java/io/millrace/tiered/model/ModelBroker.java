@@ -22,6 +22,7 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.testing.Simulation;
 import io.millrace.tiered.backup.BackupServices;
 import io.millrace.tiered.backup.LeaderTasks;
+import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.tiered.repository.StoreFaults;
 import io.millrace.tiered.restore.RestoreCoordinator;
@@ -88,6 +89,7 @@ final class ModelBroker {
         backups = new LeaderTasks(
                 new BackupServices(
                         repositories,
+                        OverlappedReads.NONE,
                         node.router(),
                         world.interval,
                         () -> world.retention,
