@@ -72,6 +72,7 @@ public final class ActiveMember implements AutoCloseable {
     private final LeaderSearch search;
     private final RaftAddressUpdate raftAddresses;
     private final LeaderReports reports = new LeaderReports();
+    private final LeaderWatch watch;
     private final ClusterInspector inspector;
     private final ControllerRuntime<PlacementLoop> placement;
     private final AtomicBoolean isRefused = new AtomicBoolean();
@@ -102,12 +103,13 @@ public final class ActiveMember implements AutoCloseable {
         this.own = own;
         this.view = view;
         this.nanos = nanos;
-        this.statuses = new StatusCalls(router, own);
+        this.statuses = new StatusCalls(router, own::status);
+        this.watch = new LeaderWatch(membership.leaders(), router::isReachable, nanos);
         int self = membership.self().broker();
         LeaderTransfers transfers = new LeaderTransfers(own, queues);
         new ReplicaCalls(membership.self(), own, transfers, copies, view, nanos).register(router.handlers());
         this.calls = new MemberCalls(
-                membership, own, router.handlers(), replicaCheck, this::moveFailures, this::isCurrent, nanos);
+                membership, own, router.handlers(), replicaCheck, watch, this::moveFailures, this::isCurrent, nanos);
         this.follower = new MetadataFollower(
                 membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaImage);
         this.catchUp = new CatchUp(own, self);
@@ -116,7 +118,7 @@ public final class ActiveMember implements AutoCloseable {
         this.raftAddresses = new RaftAddressUpdate(membership, own, router);
         this.search = new LeaderSearch(
                 self,
-                new AddressSearch(membership.member(), membership.book(), membership.peers(), executor, nanos),
+                new AddressSearch(membership.member(), membership.book(), membership.peers(), executor, router.clock()),
                 membership::connect,
                 membership.book(),
                 statuses,
@@ -132,9 +134,10 @@ public final class ActiveMember implements AutoCloseable {
                 () -> membership.streams().connected(),
                 calls::isLeaving,
                 reports,
+                watch,
                 ClusterInspector.TIMEOUT);
         this.placement = new ControllerRuntime<>(
-                leadership, term -> new PlacementLoop(term, inspector::statuses, router, executor, failedSteps, nanos));
+                leadership, term -> new PlacementLoop(term, inspector::survey, router, executor, failedSteps, nanos));
     }
 
     /**
@@ -152,13 +155,16 @@ public final class ActiveMember implements AutoCloseable {
         }
     }
 
-    /** Queries the leaders of all shards for the replicas that have caught up. */
+    /** Renews the reports of the leaders, which show the replicas that have caught up. */
     private void queryLeaders() {
         Set<Integer> shards = new HashSet<>(view.image().shards().keySet());
         shards.addAll(own.shards().ids());
-        Set<Integer> brokers = shards.stream().flatMap(this::possibleLeaders).collect(Collectors.toSet());
-        Map<Integer, ReplicaState> leaders =
-                BrokerStatus.leaders(inspector.statusesOf(brokers).values());
+        Map<Integer, ReplicaState> leaders = watch.refresh(
+                view.image(),
+                shards,
+                own.shards().ids(),
+                due -> inspector.leaders(
+                        due, due.stream().flatMap(this::possibleLeaders).collect(Collectors.toSet())));
         reports.update(leaders, shards);
         catchUp.observe(leaders);
     }

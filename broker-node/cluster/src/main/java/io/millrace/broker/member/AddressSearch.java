@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,11 +32,6 @@ import org.slf4j.LoggerFactory;
 record AddressSearch(Member self, PeerBook book, Discovery peers, Executor executor, CallClock clock) {
     private static final Logger LOG = LoggerFactory.getLogger(AddressSearch.class);
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
-
-    /** Waits in real time. */
-    AddressSearch(Member self, PeerBook book, Discovery peers, Executor executor, LongSupplier nanos) {
-        this(self, book, peers, executor, (CallClock) nanos::getAsLong);
-    }
 
     /**
      * Queries the seeds and all other likely addresses, and returns the answers.

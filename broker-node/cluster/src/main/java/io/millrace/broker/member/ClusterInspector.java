@@ -12,6 +12,7 @@ import io.millrace.broker.ops.HealthProblem;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.placement.Move;
 import io.millrace.broker.placement.Reconciler;
+import io.millrace.internal.v1.StatusRequest;
 import io.millrace.replication.ReplicaLag;
 import io.millrace.replication.VerificationState;
 import io.millrace.v1.ProblemCode;
@@ -41,6 +42,7 @@ record ClusterInspector(
         Supplier<Set<Integer>> connected,
         BooleanSupplier isLeaving,
         LeaderReports reports,
+        LeaderWatch watch,
         Duration timeout)
         implements ClusterHealth {
     static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -51,7 +53,7 @@ record ClusterInspector(
     @Override
     public View look() {
         ClusterImage seen = image.get();
-        Map<Integer, BrokerStatus> statuses = statuses(seen);
+        Map<Integer, BrokerStatus> statuses = statuses(members(seen), StatusRequest.newBuilder());
         if (isLeaving.getAsBoolean()) {
             // A broker that is stopping must not count for a majority. The others get no status from it either.
             statuses.remove(self);
@@ -61,7 +63,7 @@ record ClusterInspector(
 
     @Override
     public ClusterHealth within(Duration longer) {
-        return new ClusterInspector(self, own, calls, image, connected, isLeaving, reports, longer);
+        return new ClusterInspector(self, own, calls, image, connected, isLeaving, reports, watch, longer);
     }
 
     @Override
@@ -76,19 +78,36 @@ record ClusterInspector(
         return reports.isOutOfSync(shard, broker);
     }
 
-    /** Returns the status of each broker that answers in time. */
-    Map<Integer, BrokerStatus> statuses(ClusterImage seen) {
-        return statusesOf(Maps.filterValues(seen.brokers(), entry -> entry.state() != BrokerEntry.State.REMOVED)
-                .keySet());
+    /** Returns the status of each broker that answers in time, for the leader of the metadata. It feeds the {@link LeaderWatch} of each. */
+    Map<Integer, BrokerStatus> survey(ClusterImage seen) {
+        StatusRequest.Builder request = StatusRequest.newBuilder();
+        watch.unsettled().ifPresent(shards -> request.getUnsettledBuilder().addAllShards(shards));
+        Map<Integer, BrokerStatus> statuses = statuses(members(seen), request);
+        watch.surveyed(seen, BrokerStatus.leaders(statuses.values()));
+        return statuses;
+    }
+
+    /** Returns the reports of those leaders of the shards that are among the brokers, and answer in time. */
+    Map<Integer, ReplicaState> leaders(Set<Integer> shards, Set<Integer> brokers) {
+        return BrokerStatus.leaders(statuses(brokers, StatusRequest.newBuilder().addAllShards(shards))
+                .values());
+    }
+
+    private static Set<Integer> members(ClusterImage image) {
+        return Maps.filterValues(image.brokers(), entry -> entry.state() != BrokerEntry.State.REMOVED)
+                .keySet();
     }
 
     /** Returns the status of this broker, and of each of the given ones that answers in time. */
-    Map<Integer, BrokerStatus> statusesOf(Set<Integer> brokers) {
+    private Map<Integer, BrokerStatus> statuses(Set<Integer> brokers, StatusRequest.Builder request) {
         Set<Integer> all = new TreeSet<>(brokers);
         all.add(self);
         Set<Integer> running = connected.get();
         Duration longest = Comparators.max(timeout, TIMEOUT);
-        return ItemResult.succeeded(calls.ofAll(all, broker -> running.contains(broker) ? longest : TIMEOUT));
+        return ItemResult.succeeded(calls.ofAll(
+                all,
+                broker -> running.contains(broker) ? longest : TIMEOUT,
+                request.setOmitAddresses(true).build()));
     }
 
     private static String damage(int shard, int broker, ReplicaState state) {

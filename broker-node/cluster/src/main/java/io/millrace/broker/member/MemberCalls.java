@@ -1,13 +1,10 @@
 package io.millrace.broker.member;
 
-import io.millrace.broker.cluster.Formation;
+import io.millrace.broker.cluster.BrokerAddresses;
 import io.millrace.broker.cluster.Member;
-import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.leader.CallClock;
 import io.millrace.broker.leader.PeerHandlers;
-import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.RecoveryChanges;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.replica.MetadataCodec;
 import io.millrace.broker.metadata.replica.MetadataReplica;
@@ -28,12 +25,13 @@ import io.millrace.internal.v1.ChangeMetadataRequest;
 import io.millrace.internal.v1.CheckReplicaRequest;
 import io.millrace.internal.v1.MetadataEntry;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.StatusRequest;
 import io.millrace.replication.Leadership;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -49,7 +47,6 @@ final class MemberCalls implements LocalMember {
     private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Member self;
-    private final Formation formation;
     private final PeerBook book;
     private final OwnReplicas own;
     private final PeerHandlers handlers;
@@ -74,11 +71,11 @@ final class MemberCalls implements LocalMember {
             OwnReplicas own,
             PeerHandlers handlers,
             ReplicaCheck replicaCheck,
+            LeaderWatch watch,
             Supplier<Map<Integer, String>> moveFailures,
             BooleanSupplier isCurrent,
             LongSupplier nanos) {
         this.self = membership.member();
-        this.formation = membership.formation();
         this.book = membership.book();
         this.own = own;
         this.handlers = handlers;
@@ -96,7 +93,12 @@ final class MemberCalls implements LocalMember {
             MetadataChange change = commit(request);
             return scope.resume(shown(change.version())).thenApply(shown -> change.encode(faults));
         });
-        handlers.register(PeerServiceGrpc.getStatusMethod(), (request, deadline) -> StatusCodec.encode(status()));
+        handlers.register(PeerServiceGrpc.getStatusMethod(), (request, deadline) -> {
+            if (request.hasUnsettled()) {
+                watch.received(request.getUnsettled().getShardsList());
+            }
+            return StatusCodec.encode(status(request));
+        });
         CheckpointCalls.register(handlers, own.shards()::checkpoints);
     }
 
@@ -107,23 +109,7 @@ final class MemberCalls implements LocalMember {
 
     @Override
     public @Nullable Fault checkMembership(Member caller) {
-        UUID theirs = caller.formed() != null ? caller.formed().clusterId() : caller.wantedCluster();
-        if (theirs != null && !theirs.equals(formation.clusterId())) {
-            return Fault.of(
-                    ErrorCode.WRONG_CLUSTER,
-                    "broker/" + self.peer().broker(),
-                    "The seed is a member of cluster " + formation.clusterId() + ", but this broker belongs to cluster "
-                            + theirs + ". Correct cluster.seeds, or use another data directory.");
-        }
-        if (caller.peer().broker() == self.peer().broker() && !caller.peer().isSame(self.peer())) {
-            return Fault.of(
-                    ErrorCode.BROKER_ID_IN_USE,
-                    "broker/" + self.peer().broker(),
-                    "Broker " + self.peer().broker() + " is already running at "
-                            + self.peer().address()
-                            + " with a different data directory. Give each broker a unique cluster.broker-id.");
-        }
-        return book.checkMembership(caller.peer().broker(), caller.peer().incarnation());
+        return book.checkMembership(caller);
     }
 
     @Override
@@ -142,21 +128,11 @@ final class MemberCalls implements LocalMember {
 
     private MetadataChange commit(MetadataEntry.Builder entry) {
         if (entry.hasRegisterBroker()) {
-            checkIsNoDuplicate(MetadataCodec.broker(entry.getRegisterBroker().getBroker()));
+            duplicates.checkRegistration(
+                    leadersImage(),
+                    MetadataCodec.broker(entry.getRegisterBroker().getBroker()));
         }
         return metadata().change(entry);
-    }
-
-    private void checkIsNoDuplicate(BrokerEntry registering) {
-        BrokerEntry before = leadersImage().brokers().get(registering.id());
-        Peer claimant = registering.peer();
-        // The metadata refuses a former data directory itself.
-        if (before != null
-                && claimant != null
-                && !before.former().contains(claimant.incarnation())
-                && !RecoveryChanges.isFence(before, registering)) {
-            duplicates.require(before.peer(), claimant);
-        }
     }
 
     private MetadataChange commit(ChangeMetadataRequest request) {
@@ -238,15 +214,17 @@ final class MemberCalls implements LocalMember {
     }
 
     /** Returns this broker's status. Faults: STOPPING, so that other brokers transfer no leadership to it. */
-    private BrokerStatus status() {
+    private BrokerStatus status(StatusRequest request) {
         if (isLeaving) {
             throw Faults.failed(ErrorCode.STOPPING, "broker/" + self.peer().broker(), "The broker is stopping.");
         }
+        Set<Integer> wanted = Set.copyOf(request.getShardsList());
+        BrokerAddresses addresses = book.whereabouts();
         return new BrokerStatus(
                 self.peer().incarnation(),
-                own.states(),
+                own.states(shard -> wanted.isEmpty() || wanted.contains(shard)),
                 moveFailures.get(),
-                book.whereabouts(),
+                request.getOmitAddresses() ? new BrokerAddresses(addresses.version(), List.of()) : addresses,
                 Build.OWN,
                 own.certificateBeginMillis().getAsLong(),
                 isStarting() || isIsolated || own.disk().declinesLeadership() || !isCurrent.getAsBoolean(),

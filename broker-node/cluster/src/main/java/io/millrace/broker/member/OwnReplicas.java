@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -72,9 +73,16 @@ public record OwnReplicas(
     }
 
     public List<ReplicaState> states() {
+        return states(any -> true);
+    }
+
+    List<ReplicaState> states(IntPredicate isWanted) {
         Map<Integer, String> quarantined = shards.quarantined();
         List<ReplicaState> states = new ArrayList<>();
         for (int id : shards.ids()) {
+            if (!isWanted.test(id)) {
+                continue;
+            }
             Leadership leadership = leadership(id);
             ShardReplicas members = leadership != null && leadership.leading() ? members(id) : null;
             states.add(new ReplicaState(

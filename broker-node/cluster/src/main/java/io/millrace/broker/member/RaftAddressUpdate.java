@@ -8,6 +8,7 @@ import io.millrace.broker.peer.StatusCodec;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.ChangeMembersRequest;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.internal.v1.StatusRequest;
 import io.millrace.replication.RaftVoter;
 import java.time.Duration;
 import java.util.List;
@@ -45,19 +46,24 @@ final class RaftAddressUpdate {
                 .filter(leader -> leader != LeaderTable.UNKNOWN)
                 .distinct()
                 .toList();
-        new StatusCalls(brokers, own).ofAll(leaders, TIMEOUT).forEach((leader, status) -> {
-            try {
-                for (ReplicaState replica : status.get().replicas()) {
-                    if (unchecked.contains(replica.shard())
-                            && !replica.members().isEmpty()
-                            && !replica.changing()) {
-                        check(leader, replica);
+        new StatusCalls(brokers, own::status)
+                .ofAll(leaders, any -> TIMEOUT, StatusRequest.getDefaultInstance())
+                .forEach((leader, status) -> {
+                    try {
+                        for (ReplicaState replica : status.get().replicas()) {
+                            if (unchecked.contains(replica.shard())
+                                    && !replica.members().isEmpty()
+                                    && !replica.changing()) {
+                                check(leader, replica);
+                            }
+                        }
+                    } catch (FaultException e) {
+                        LOG.debug(
+                                "Failed to update the Raft addresses at broker {}; will retry: {}",
+                                leader,
+                                e.getMessage());
                     }
-                }
-            } catch (FaultException e) {
-                LOG.debug("Failed to update the Raft addresses at broker {}; will retry: {}", leader, e.getMessage());
-            }
-        });
+                });
     }
 
     /** A shard with one member is left alone, because its address shows the placement whether it was standalone. */

@@ -21,17 +21,9 @@ import java.util.function.Supplier;
 
 /** Queries the status of brokers, including this one. Thread safe. */
 record StatusCalls(Router router, Supplier<BrokerStatus> own) {
-    StatusCalls(Router router, OwnReplicas replicas) {
-        this(router, replicas::status);
-    }
-
-    /** Queries all these brokers at the same time, and blocks for up to the timeout. */
-    Map<Integer, ItemResult<BrokerStatus>> ofAll(Collection<Integer> brokers, Duration timeout) {
-        return ofAll(brokers, any -> timeout);
-    }
-
-    /** Does the same, and blocks until each has responded or reached its timeout. */
-    Map<Integer, ItemResult<BrokerStatus>> ofAll(Collection<Integer> brokers, IntFunction<Duration> timeouts) {
+    /** Queries all these brokers at the same time, and blocks until each has responded or reached its timeout. */
+    Map<Integer, ItemResult<BrokerStatus>> ofAll(
+            Collection<Integer> brokers, IntFunction<Duration> timeouts, StatusRequest request) {
         Duration longest =
                 brokers.stream().map(timeouts::apply).max(Duration::compareTo).orElse(Duration.ZERO);
         return router.await(
@@ -42,19 +34,23 @@ record StatusCalls(Router router, Supplier<BrokerStatus> own) {
                                 scope.withTimeout(timeouts.apply(broker)),
                                 new CallTarget.Broker(broker),
                                 CallPolicy.ONCE,
-                                this::start)));
+                                to -> start(to, request))));
     }
 
     /** Queries one broker, blocks for up to the timeout, and throws its fault. */
     BrokerStatus of(int broker, Duration timeout) {
-        return Objects.requireNonNull(ofAll(List.of(broker), timeout).get(broker))
+        return Objects.requireNonNull(ofAll(List.of(broker), any -> timeout, StatusRequest.getDefaultInstance())
+                        .get(broker))
                 .get();
     }
 
     CompletableFuture<BrokerStatus> start(Destination broker) {
+        return start(broker, StatusRequest.getDefaultInstance());
+    }
+
+    private CompletableFuture<BrokerStatus> start(Destination broker, StatusRequest request) {
         return broker.isLocal()
                 ? broker.scope().supply(own)
-                : broker.call(PeerServiceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
-                        .thenApply(StatusCodec::decode);
+                : broker.call(PeerServiceGrpc.getStatusMethod(), request).thenApply(StatusCodec::decode);
     }
 }
