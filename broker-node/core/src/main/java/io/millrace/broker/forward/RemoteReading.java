@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * first, and its call has a window for the whole response. That call requests only as much as the grant covers.
  */
 final class RemoteReading implements Reading {
-    /** The fields of a response may exceed the limit for its batches by this much. */
-    private static final int FIELD_BYTES = Admission.SMALL_BYTES;
+    /** The fields of a result without its batches. */
+    private static final int RESULT_BYTES = 64;
 
     private final int broker;
     private final FetchRequest request;
@@ -177,6 +177,11 @@ final class RemoteReading implements Reading {
         }
     }
 
+    /** The fields and error messages of a response come in addition to its batches. */
+    private boolean fits(int responseBytes, int batchBytes) {
+        return responseBytes - Admission.SMALL_BYTES - RESULT_BYTES * request.getPartsCount() <= batchBytes;
+    }
+
     private boolean isResting() {
         synchronized (lock) {
             return isResting;
@@ -257,7 +262,7 @@ final class RemoteReading implements Reading {
         @Override
         public void onHeaders(Metadata headers) {
             Integer announced = Ints.tryParse(Objects.toString(headers.get(RESPONSE_BYTES), ""));
-            if (announced != null && announced - FIELD_BYTES > allowedBytes) {
+            if (announced != null && !fits(announced, allowedBytes)) {
                 // A leader returns the first batch whatever its size.
                 drop("the response exceeds its memory");
                 answer.completeExceptionally(new TooLargeException(announced));
@@ -270,7 +275,7 @@ final class RemoteReading implements Reading {
         @Override
         public void onMessage(FetchResponse response) {
             traffic.responseReceived(response);
-            if (response.getSerializedSize() - FIELD_BYTES <= maxBytes) {
+            if (fits(response.getSerializedSize(), maxBytes)) {
                 backlogs.answered(request, response);
             }
             answer.complete(plain(rotation.revert(response)));

@@ -137,10 +137,11 @@ final class BudgetedRead {
         long needed = neededBytes(leastBytes);
         if (needed > Admission.SMALL_BYTES && reading().remoteBytes() > 0) {
             Grant spare = admission.trySpare(caller, lane(), Math.max(wantedBytes(), needed));
+            spare = spare != null ? spare : admission.trySpare(caller, lane(), needed);
             if (spare != null) {
                 return read(spare, leastBytes);
             }
-            rest(); // a leader's memory must not wait for this broker's, and a smaller read may not have to wait at all
+            rest(); // a smaller read may not have to wait
             needed = neededBytes(leastBytes);
         }
         CompletableFuture<Grant> granted = new CompletableFuture<>();
@@ -149,7 +150,9 @@ final class BudgetedRead {
             grant = admission.admitUpTo(caller, lane(), wantedBytes(), Runnable::run, granted::complete);
         } else {
             grant = admission.admit(caller, lane(), needed, Runnable::run, granted::complete);
-            if (granted.isDone() && needed < readings.maxBytes(request)) {
+            if (!granted.isDone()) {
+                rest(); // a leader's memory must not wait for this broker's
+            } else if (needed < readings.maxBytes(request)) {
                 grant.tryResize(readings.maxBytes(request));
             }
         }
