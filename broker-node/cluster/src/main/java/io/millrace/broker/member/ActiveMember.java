@@ -371,6 +371,9 @@ public final class ActiveMember implements AutoCloseable {
      * that is cut off has no available shard, and one that has restarted has not caught up, so neither serves.
      */
     public boolean isServing() {
+        if (reach().isStranded() || metadataState() == MetadataState.OUTDATED) {
+            return false; // The listeners refuse clients.
+        }
         boolean hasAvailableShard =
                 own.shards().ids().stream().anyMatch(shard -> isReady(shard) && reports.isLed(shard));
         int self = membership.self().broker();
