@@ -13,6 +13,7 @@ import io.millrace.it.faults.fault.ClockJump;
 import io.millrace.it.faults.fault.CorruptUploads;
 import io.millrace.it.faults.fault.Cut;
 import io.millrace.it.faults.fault.DamagedReplacement;
+import io.millrace.it.faults.fault.Delay;
 import io.millrace.it.faults.fault.FailedDisk;
 import io.millrace.it.faults.fault.FailedStore;
 import io.millrace.it.faults.fault.Fault;
@@ -54,6 +55,7 @@ import io.millrace.it.faults.workload.NativeTransactions;
 import io.millrace.it.faults.workload.Registrations;
 import io.millrace.it.faults.workload.RepeatedRequests;
 import io.millrace.it.faults.workload.ShareGroup;
+import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.clients.consumer.GroupProtocol;
 
@@ -129,8 +131,22 @@ final class Catalog {
             new Pause(),
             new Cut(Cut.Kind.ONE_PEER),
             new SlowNetwork(),
+            new Delay(),
             new StoreOutage(),
             new KillMirror());
+
+    /** A fault that leaves a majority connected, and the time in which the brokers react to it. */
+    record Tolerated(Fault fault, Duration hold) {}
+
+    /** Clients must make progress during these faults. The first one needs leaders on all brokers, as after the start. */
+    static final List<Tolerated> TOLERATED_FAULTS = List.of(
+            new Tolerated(new Cut(Cut.Kind.ONE_PEER), Duration.ofSeconds(10)),
+            new Tolerated(new Cut(Cut.Kind.ALL), Duration.ofSeconds(4)),
+            new Tolerated(new Delay(), Duration.ofSeconds(1)),
+            new Tolerated(new Kill(Scope.ONE), Duration.ofSeconds(1)),
+            new Tolerated(new Stop(), Duration.ofSeconds(1)),
+            new Tolerated(new Cut(Cut.Kind.OUTGOING), Duration.ofSeconds(4)),
+            new Tolerated(new Cut(Cut.Kind.INCOMING), Duration.ofSeconds(4)));
 
     /** The checks run in this order. */
     static final List<Check> CHECKS = List.of(

@@ -1,7 +1,9 @@
 package io.millrace.it.faults;
 
 import io.millrace.it.faults.check.Check;
+import io.millrace.it.faults.check.CleanLogs;
 import io.millrace.it.faults.check.ReadSources;
+import io.millrace.it.faults.probe.ServingCheck;
 import io.millrace.it.faults.testbed.Round;
 import io.millrace.it.faults.testbed.Testbed;
 import io.millrace.it.faults.testbed.Waits;
@@ -14,6 +16,7 @@ import io.millrace.testing.TestSize;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +58,29 @@ class ClusterFaultsIT {
             }
             Catalog.RARE_FAULTS.forEach(
                     fault -> testbed.journal().note(testbed.effects().describe(fault.toString())));
+        }
+    }
+
+    /** The workloads do not run here. They use all CPU time, so a limit on pauses would measure the machine. */
+    @Test
+    void clientsContinueDuringFaultsAndBrokersStayReadyDuringADrain(
+            @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path directory) throws Exception {
+        long seed = CommitSeeds.of(ClusterFaultsIT.class, 1);
+        SplittableRandom random = new SplittableRandom(seed);
+        try (Testbed testbed = new Testbed(directory, "", broker -> List.of())) {
+            Prerequisites.require(
+                    testbed.cluster().network().hasFaults(), "Network namespaces need root and the ip command");
+            testbed.journal().note("SEED " + seed + " in " + directory);
+            try (Round round = new Round(testbed, 1)) {
+                testbed.cluster().awaitLeadersInPlace();
+                Nemesis nemesis = new Nemesis(round, 1);
+                for (Catalog.Tolerated fault :
+                        Catalog.TOLERATED_FAULTS.subList(0, TestSize.of(3, Catalog.TOLERATED_FAULTS.size()))) {
+                    nemesis.strikeWithProbes(fault, random);
+                }
+                new ServingCheck(testbed.cluster()).replace(1 + random.nextInt(3));
+                testbed.journal().note("PASSED CleanLogs: " + new CleanLogs().verify(round));
+            }
         }
     }
 

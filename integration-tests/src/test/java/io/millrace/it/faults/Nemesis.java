@@ -8,6 +8,7 @@ import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.faults.fault.Fault;
 import io.millrace.it.faults.fault.KillMirror;
 import io.millrace.it.faults.fault.Target;
+import io.millrace.it.faults.probe.ProgressCheck;
 import io.millrace.it.faults.testbed.Effects;
 import io.millrace.it.faults.testbed.Journal;
 import io.millrace.it.faults.testbed.Round;
@@ -18,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
 
 /** Carries out the steps of a schedule. Used by the test's thread. */
 final class Nemesis {
@@ -25,6 +27,7 @@ final class Nemesis {
     private final ForkedCluster cluster;
     private final Journal journal;
     private final int unreliableDisk;
+    private int progressChecks;
 
     Nemesis(Round round, int unreliableDisk) {
         this.unreliableDisk = unreliableDisk;
@@ -43,11 +46,7 @@ final class Nemesis {
         for (Fault fault : step.faults()) {
             List<Integer> candidates = random.nextInt(4) == 0 || leaders.isEmpty() ? cluster.ids() : leaders;
             int broker = candidates.get(random.split().nextInt(candidates.size()));
-            journal.note("FAULT " + fault + " at broker " + broker + " for " + step.holdMillis() + " ms; leaders "
-                    + leaders);
-            round.countDisruption();
-            Effects.Injection injection = round.testbed().effects().add(fault.toString());
-            Fault.Repair repair = fault.inject(new Target(round, broker, unreliableDisk, random.split(), injection));
+            Fault.Repair repair = inject(fault, broker, step.holdMillis(), leaders, random);
             if (fault instanceof KillMirror) {
                 // Its repair waits for the mirror's start. A disk that hangs meanwhile would halt its broker.
                 repairs.addLast(repair);
@@ -60,6 +59,29 @@ final class Nemesis {
             repair.run();
         }
         journal.note("REPAIRED");
+    }
+
+    /** Holds a fault at the leader of a new partition, until the clients of that partition have made progress. */
+    void strikeWithProbes(Catalog.Tolerated tolerated, SplittableRandom random)
+            throws IOException, InterruptedException, ExecutionException {
+        try (ProgressCheck check = new ProgressCheck(round.testbed(), "probe-" + ++progressChecks)) {
+            List<Integer> leaders = leaders();
+            check.start();
+            Fault.Repair repair =
+                    inject(tolerated.fault(), check.broker(), tolerated.hold().toMillis(), leaders, random);
+            check.awaitProgress(tolerated.hold());
+            repair.run();
+            journal.note("REPAIRED");
+        }
+    }
+
+    private Fault.Repair inject(
+            Fault fault, int broker, long holdMillis, List<Integer> leaders, SplittableRandom random)
+            throws IOException {
+        journal.note("FAULT " + fault + " at broker " + broker + " for " + holdMillis + " ms; leaders " + leaders);
+        round.countDisruption();
+        Effects.Injection injection = round.testbed().effects().add(fault.toString());
+        return fault.inject(new Target(round, broker, unreliableDisk, random.split(), injection));
     }
 
     /** A broker fsyncs payload and header in parallel only on a slow disk. With one such broker, faults meet both modes. */

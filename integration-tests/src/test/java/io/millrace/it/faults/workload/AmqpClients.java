@@ -10,14 +10,17 @@ import java.util.Random;
 import java.util.concurrent.TimeoutException;
 
 /** Connects RabbitMQ's client to the brokers of the testbed. */
-final class AmqpClients {
-    static final int TIMEOUT_MILLIS = 10_000;
+public final class AmqpClients {
+    public static final int TIMEOUT_MILLIS = 10_000;
 
     private AmqpClients() {}
 
     /** Connects to a random broker, which may not be running. */
     static Connection connect(ForkedCluster cluster, Random random) throws IOException, TimeoutException {
-        int broker = 1 + random.nextInt(cluster.capacity());
+        return connect(cluster, 1 + random.nextInt(cluster.capacity()));
+    }
+
+    public static Connection connect(ForkedCluster cluster, int broker) throws IOException, TimeoutException {
         ConnectionFactory factory = new ConnectionFactory();
         factory.useSslProtocol(cluster.credentials().sslContext());
         factory.setUsername(Credentials.USER);
