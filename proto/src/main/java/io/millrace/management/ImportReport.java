@@ -9,7 +9,7 @@ import java.util.List;
  * @param skipped what the file contains and was not applied; entries of the kind {@code items} count the rest of a long list
  * @param policies the stored policies and operator policies
  * @param droppedMessages an upper bound of the waiting messages that those policies drop or dead-letter
- * @param startProblems only in a preview: the first reasons why a broker would not start with the file
+ * @param startProblems the first reasons why a broker would not start with the file
  */
 public record ImportReport(
         int namespaces,

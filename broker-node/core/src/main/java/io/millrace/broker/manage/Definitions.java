@@ -158,7 +158,7 @@ public record Definitions(
     }
 
     private ImportReport run(ImportTarget target, DefinitionFile file) {
-        List<String> startProblems = target.mode == ImportTarget.Mode.PREVIEW
+        List<String> startProblems = target.mode != ImportTarget.Mode.START
                 ? file.describeStartProblems(
                         messaging.startChecks(), topics.limits().maxBatchBytes())
                 : List.of();
