@@ -722,11 +722,11 @@ final class ForwardingTest {
                 TestCluster.start(directory, 3, "limits.bytes-in-flight=32MiB", "limits.stall-time=1h")) {
             spread(cluster, "t");
             TestBroker broker = cluster.broker(1);
-            int batches = 16 * PARTITIONS;
+            int batches = 32 * PARTITIONS;
             try (TestCall<ProduceRequest, ProduceResponse> writer = produce(broker)) {
                 for (int i = 0; i < batches; i++) {
-                    // The last batch of each partition needs more than its share of any response.
-                    ByteBuffer batch = batch(i, i < batches - PARTITIONS ? 60_000 : BIG - 1000);
+                    // A batch exceeds a small grant, but one of each leader fits the reserve of medium grants.
+                    ByteBuffer batch = batch(i, 60_000);
                     assertThat(writer.send(ProduceFetchTest.request("t", i % PARTITIONS, batch))
                                     .getResults(0)
                                     .hasError())
@@ -738,8 +738,8 @@ final class ForwardingTest {
                     .build();
             for (int i = 0; i < 12; i++) {
                 StalledFetches stalled = slow(broker);
-                stalled.ask(all);
-                stalled.ask(all);
+                // The responses exceed the largest window to which gRPC adapts.
+                IntStream.range(0, 3).forEach(any -> stalled.ask(all));
             }
             await().until(() -> figure(broker, "millrace_inflight_bytes{lane=\"forward_read\"}") > 6 * BIG);
 
