@@ -72,6 +72,7 @@ final class Nemesis {
             check.awaitProgress(tolerated.hold());
             repair.run();
             journal.note("REPAIRED");
+            check.checkKafkaPort();
         }
     }
 

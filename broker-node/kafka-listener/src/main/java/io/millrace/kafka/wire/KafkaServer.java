@@ -17,6 +17,7 @@ import io.millrace.kafka.metrics.KafkaTraffic;
 import io.millrace.kafka.security.ConnectionLogin;
 import io.millrace.management.ClientConnection;
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -122,7 +123,10 @@ public final class KafkaServer implements AutoCloseable {
                     "Closing {} Kafka connections, and refusing new ones: this broker leads no shard, and cannot reach"
                             + " the leader of the metadata. Check the other brokers, and the network between them.",
                     connections());
-            var unused = port.connections().close();
+            // A closed group would also close every later connection.
+            for (Channel connection : port.connections()) {
+                var unused = connection.close();
+            }
         }
     }
 

@@ -10,6 +10,7 @@ import io.millrace.it.faults.testbed.Waits;
 import io.millrace.it.load.Meanwhile;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -101,6 +102,20 @@ public final class ProgressCheck implements AutoCloseable {
         testbed.journal().note("PROGRESS during the fault; longest pauses in ms: " + pauses());
         close();
         runners.forEach(runner -> runner.thread.finish());
+    }
+
+    /** Checks that the broker accepts Kafka's clients again after the repair. It has refused them if it was cut off. */
+    public void checkKafkaPort() throws InterruptedException, ExecutionException {
+        ForkedCluster cluster = testbed.cluster();
+        Map<String, Object> settings = KafkaProbe.defaults(cluster);
+        settings.put(
+                "bootstrap.servers",
+                Arrays.stream(cluster.kafkaBootstrap().split(","))
+                        .filter(address -> address.startsWith(cluster.host(broker) + ":"))
+                        .toList());
+        try (Admin admin = Admin.create(settings)) {
+            assertThat(admin.describeCluster().nodes().get()).isNotEmpty();
+        }
     }
 
     private void checkPauses() {
