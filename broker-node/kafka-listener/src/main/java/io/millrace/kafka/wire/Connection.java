@@ -357,7 +357,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
         Throwable cause = failure.getCause();
         if (cause instanceof DisconnectException || cause instanceof BadFrameException) {
             refuse(String.valueOf(cause.getMessage()));
-        } else if (fault.code() == ErrorCode.OVERLOADED) {
+        } else if (fault.code() == ErrorCode.OVERLOADED || fault.code() == ErrorCode.SHARD_UNAVAILABLE) {
             refuse(fault.message());
         } else {
             LOG.error("Unexpected error while handling a Kafka request with API key {}", api.key(), failure);
