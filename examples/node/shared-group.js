@@ -16,10 +16,34 @@ const { UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNKNOWN, UNIMPLEMENT
 const OPTIONS = { 'grpc.max_receive_message_length': -1, 'grpc.keepalive_time_ms': 20_000 };
 const forward = new grpc.Metadata();
 forward.set('millrace-forward', 'true');
+const COMMIT_ATTEMPTS = 100;
 
 // The program stops after the next response, so that no processed record stays uncommitted.
 let isStopping = false;
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => (isStopping = true));
+
+/**
+ * Retries the parts whose leader is changing, because the records of a failed commit are delivered again.
+ * @param {any} positions the client of PositionService
+ * @param {string} group
+ * @param {object[]} parts
+ * @returns {Promise<boolean>}
+ */
+async function commit(positions, group, parts) {
+  const call = promisify(positions.commit).bind(positions);
+  for (let attempt = 1; parts.length > 0; attempt++) {
+    if (attempt > 1) await pause(200);
+    const { results } = await call({ group, parts }, forward, { deadline: Date.now() + 30_000 });
+    for (const { error } of results) {
+      if (error && (!error.retryable || attempt === COMMIT_ATTEMPTS)) {
+        console.error(`rejoining after a failed commit: ${error.message}`);
+        return false;
+      }
+    }
+    parts = parts.filter((_, index) => results[index].error);
+  }
+  return true;
+}
 
 /**
  * Is a member until the program stops or a commit fails.
@@ -31,7 +55,6 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => (isStoppi
 async function consume(broker, topic, group) {
   const reading = new millrace.v1.FetchService(broker, grpc.credentials.createInsecure(), OPTIONS);
   const positions = new millrace.v1.PositionService(broker, grpc.credentials.createInsecure(), OPTIONS);
-  const commit = promisify(positions.commit).bind(positions);
   const stream = reading.read({ base: { topic, group }, shared: true });
   stream.on('error', () => {}); // The loop throws the first error, and the cancellation causes another one.
   try {
@@ -40,13 +63,7 @@ async function consume(broker, topic, group) {
       for (const { partition = 0, offset = 0, value = '' } of response.records) {
         console.log(`${partition} ${offset} ${value}`);
       }
-      if (response.positions.length > 0) {
-        const { results } = await commit({ group, parts: response.positions }, forward, { deadline: Date.now() + 30_000 });
-        for (const { error } of results) {
-          if (error) return console.error(`rejoining after a failed commit: ${error.message}`);
-        }
-      }
-      if (isStopping) return;
+      if (!(await commit(positions, group, response.positions)) || isStopping) return;
     }
   } finally {
     stream.cancel(); // This leaves the group.

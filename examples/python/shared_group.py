@@ -6,6 +6,7 @@ import os
 import signal
 import sys
 import threading
+import time
 
 import grpc
 from millrace.v1 import fetch_pb2, fetch_pb2_grpc, group_pb2, group_pb2_grpc
@@ -14,23 +15,35 @@ RETRIABLE = ("UNAVAILABLE", "DEADLINE_EXCEEDED", "RESOURCE_EXHAUSTED", "UNKNOWN"
 # Records can exceed gRPC's default of 4 MiB, and pings detect a broker that has vanished.
 OPTIONS = [("grpc.max_receive_message_length", -1), ("grpc.keepalive_time_ms", 20_000)]
 FORWARD = [("millrace-forward", "true")]
+COMMIT_ATTEMPTS = 100
+
+
+def commit(channel: grpc.Channel, request: group_pb2.CommitRequest) -> bool:
+    """Retries the parts whose leader is changing, because the records of a failed commit are delivered again."""
+    for attempt in itertools.count(1):
+        results = group_pb2_grpc.PositionServiceStub(channel).Commit(request, timeout=30, metadata=FORWARD).results
+        failed = [(part, result.error) for part, result in zip(request.parts, results) if result.HasField("error")]
+        if not failed:
+            break
+        for _, error in failed:
+            if not error.retryable or attempt == COMMIT_ATTEMPTS:
+                print(f"rejoining after a failed commit: {error.message}", file=sys.stderr)
+                return False
+        request = group_pb2.CommitRequest(group=request.group, parts=[part for part, _ in failed])
+        time.sleep(0.2)
+    return True
 
 
 def consume(channel: grpc.Channel, topic: str, group: str, stopping: threading.Event) -> None:
     """Is a member until the program stops or a commit fails. Closing the channel leaves the group."""
-    positions = group_pb2_grpc.PositionServiceStub(channel)
     request = fetch_pb2.ReadRequest(base={"topic": topic, "group": group}, shared=True)
     for response in fetch_pb2_grpc.FetchServiceStub(channel).Read(request):
         for warning in response.warnings:
             print(warning, file=sys.stderr)
         for record in response.records:
             print(record.partition, record.offset, record.value.decode(errors="replace"), flush=True)
-        if response.positions:
-            commit = group_pb2.CommitRequest(group=group, parts=response.positions)
-            for result in positions.Commit(commit, timeout=30, metadata=FORWARD).results:
-                if result.HasField("error"):
-                    print(f"rejoining after a failed commit: {result.error.message}", file=sys.stderr)
-                    return
+        if response.positions and not commit(channel, group_pb2.CommitRequest(group=group, parts=response.positions)):
+            return
         if stopping.is_set():
             return
 

@@ -31,11 +31,13 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -191,20 +193,29 @@ final class ExamplesIT {
     @SuppressWarnings("try")
     void pythonNodeAndJavaShareAGroup() throws Exception {
         client.admin().createTopic(NewTopic.of("jobs", PARTITIONS));
+        int leader = cluster.awaitLeader("jobs", 0);
+        // A stream ends with its broker, so the programs begin at one that stays up during the clean handovers.
+        Examples members = new Examples(
+                Files.createDirectory(directory.resolve("members")),
+                cluster.bootstrap(leader % cluster.size() + 1) + "," + cluster.bootstrap());
         try (Group group = new Group();
-                Program first = group.add(examples.python("shared_group.py", "jobs", "workers"))) {
+                Program first = group.add(members.python("shared_group.py", "jobs", "workers"))) {
             group.runUntilEachHasWorked(1);
             try (Subscription java = client.subscribe("jobs")
                     .group("workers")
                     .workers(4)
                     .handle(Codec.utf8(), Codec.utf8(), job -> group.byJava.add(job.value()))) {
                 group.runUntilEachHasWorked(2);
-                try (Program second = group.add(examples.python("shared_group.py", "jobs", "workers"));
-                        Program node = group.add(examples.node("shared-group.js", "jobs", "workers"))) {
+                try (Program second = group.add(members.python("shared_group.py", "jobs", "workers"));
+                        Program node = group.add(members.node("shared-group.js", "jobs", "workers"))) {
+                    group.runUntilEachHasWorked(4);
+                    group.runThroughARestartOf(leader);
                     group.runUntilEachHasWorked(4);
                     ProcessHandle.of(node.pid()).orElseThrow().destroy();
                     group.runUntilEachHasWorked(3);
-                    assertThat(group.awaitAll()).as("after clean handovers").doesNotHaveDuplicates();
+                    assertThat(group.repeated())
+                            .as("repeated after clean handovers; the members reported %s", group.messages())
+                            .isEmpty();
 
                     group.send();
                     first.close();
@@ -265,6 +276,42 @@ final class ExamplesIT {
                                         >= members
                                 && client.groups().describe("workers").members().size() == members;
                     });
+        }
+
+        /** Sends jobs while a broker stops and starts again, so that commits meet the change of their leader. */
+        void runThroughARestartOf(int broker) {
+            CompletableFuture<?> stopped = CompletableFuture.runAsync(() -> cluster.stop(broker));
+            await().atMost(PATIENCE)
+                    .pollInSameThread()
+                    .pollInterval(Duration.ofMillis(10))
+                    .until(() -> {
+                        send();
+                        return stopped.isDone();
+                    });
+            stopped.join();
+            cluster.restart(broker);
+            cluster.awaitHealthy();
+        }
+
+        /** Waits until all jobs are committed, and returns the members of each job that was processed twice. */
+        Map<String, List<Integer>> repeated() {
+            var unused = awaitAll();
+            Map<String, List<Integer>> members = new LinkedHashMap<>();
+            List<List<String>> jobs = byMember();
+            for (int member = 0; member < jobs.size(); member++) {
+                for (String job : jobs.get(member)) {
+                    members.computeIfAbsent(job, any -> new ArrayList<>()).add(member);
+                }
+            }
+            members.values().removeIf(each -> each.size() == 1);
+            return members;
+        }
+
+        List<String> messages() {
+            return programs.stream()
+                    .flatMap(each -> each.output().lines())
+                    .filter(line -> !line.contains("job-"))
+                    .toList();
         }
 
         List<String> awaitAll() {
