@@ -2,6 +2,7 @@ package io.millrace.it.overload;
 
 import static io.millrace.it.overload.LoadClients.send;
 import static io.millrace.it.overload.LoadClients.stream;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -11,6 +12,8 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -22,6 +25,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import javax.net.SocketFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
@@ -140,6 +144,7 @@ public final class HttpLoad implements AutoCloseable {
 
         private final LoadTarget target;
         private final HttpClient client;
+        private final SocketFactory sockets;
 
         public RoundTrip(LoadTarget target) throws IOException, GeneralSecurityException {
             this.target = target;
@@ -155,6 +160,9 @@ public final class HttpLoad implements AutoCloseable {
                 SSLContext context = SSLContext.getInstance("TLS");
                 context.init(null, trust.getTrustManagers(), null);
                 builder.sslContext(context);
+                sockets = context.getSocketFactory();
+            } else {
+                sockets = SocketFactory.getDefault();
             }
             client = builder.build();
         }
@@ -172,9 +180,17 @@ public final class HttpLoad implements AutoCloseable {
             }
         }
 
-        /** Requests {@code /livez}; throws if that fails. */
-        public void probe() throws IOException, InterruptedException {
-            send(request("/livez"));
+        /** Requests {@code /livez} as a supervisor does, on a new connection from its own address; throws if that fails. */
+        public void probe() throws IOException {
+            try (Socket socket = sockets.createSocket()) {
+                socket.bind(new InetSocketAddress("127.0.0.2", 0));
+                socket.setSoTimeout(30_000);
+                socket.connect(target.address(), 30_000);
+                socket.getOutputStream()
+                        .write("GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+                assertThat(new String(socket.getInputStream().readNBytes(12), StandardCharsets.US_ASCII))
+                        .isEqualTo("HTTP/1.1 200");
+            }
         }
 
         private JsonNode call(String method, String json) throws IOException, InterruptedException {

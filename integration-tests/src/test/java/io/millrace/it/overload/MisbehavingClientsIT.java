@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class MisbehavingClientsIT {
     private static final int CLIENTS = 200;
 
-    /** A common default, and too few for all clients. At a secured broker, each probe needs a new connection. */
+    /** A common default, and too few for all clients. */
     private static final int OPEN_FILES = 1_024;
 
     private static final Duration CONNECTING = Duration.ofSeconds(10);

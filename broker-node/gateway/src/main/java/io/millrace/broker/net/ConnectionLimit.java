@@ -1,5 +1,7 @@
 package io.millrace.broker.net;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.util.AttributeKey;
@@ -9,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -69,7 +72,8 @@ public final class ConnectionLimit {
 
     /**
      * Lets this port accept a few connections beyond the budget, because a supervisor restarts a broker that refuses its
-     * health probes. Each new one closes the oldest if necessary, so clients that stall cannot keep a probe out.
+     * health probes. Each new one closes the oldest of the busiest address if necessary, so clients that stall or reconnect
+     * all the time cannot keep a probe out.
      */
     public void acceptProbes() {
         synchronized (budget) {
@@ -133,19 +137,24 @@ public final class ConnectionLimit {
         }
     }
 
-    /** Closes the probe connections that exceed their limit. */
+    /** Closes the probe connections that exceed their limit, each time the oldest of the address that has the most. */
     void closeOldestProbes() {
         synchronized (budget) {
-            List<Channel> oldest = probes.keySet().stream()
-                    .limit(Math.max(0, probes.size() - budget.probeLimit()))
-                    .filter(Channel::isRegistered)
-                    .toList();
-            for (Channel connection : oldest) {
-                InetAddress address = probes.remove(connection);
-                if (address != null) {
-                    recordProbeOnlyRefusal(address);
-                    closeAtOnce(connection);
+            while (probes.size() > budget.probeLimit()) {
+                Multiset<InetAddress> counts = HashMultiset.create(probes.values());
+                int most = counts.entrySet().stream()
+                        .mapToInt(Multiset.Entry::getCount)
+                        .max()
+                        .orElseThrow();
+                Channel oldest = probes.keySet().stream()
+                        .filter(each -> counts.count(probes.get(each)) == most && each.isRegistered())
+                        .findFirst()
+                        .orElse(null);
+                if (oldest == null) {
+                    return; // The next connection or check closes those that have no event loop yet.
                 }
+                recordProbeOnlyRefusal(Objects.requireNonNull(probes.remove(oldest)));
+                closeAtOnce(oldest);
             }
         }
     }

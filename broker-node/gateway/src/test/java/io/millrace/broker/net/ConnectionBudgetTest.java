@@ -56,6 +56,18 @@ final class ConnectionBudgetTest {
     }
 
     @Test
+    void aSlowProbeOutlastsTheConnectionsOfAnotherAddress() throws Exception {
+        http.acceptProbes();
+        connect(kafka, 1_200);
+        connect(http, 100);
+        Channel probe = new EmbeddedChannel();
+        assertThat(http.add(probe, InetAddress.getByName("127.0.0.2"))).isTrue();
+        connect(http, 1_000);
+        assertThat(probe.isOpen()).isTrue();
+        assertThat(http.probes()).isEqualTo(32);
+    }
+
+    @Test
     void probesGiveWayToStorageBeforeClientsDo() {
         http.acceptProbes();
         connect(kafka, 1_200);
