@@ -7,6 +7,7 @@ import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.core.Core;
 import io.millrace.broker.fixture.Shared;
 import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -29,6 +30,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
@@ -181,13 +184,63 @@ class HandlersTest {
         assertThat(metadata("[]").brokers()).hasSize(1);
     }
 
-    @Test
-    void aBrokerWithoutCurrentMetadataListsAllBrokers() throws Exception {
-        view.reachable = Set.of();
-        view.nextLeaders.put(ShardEntry.METADATA_SHARD, Routes.NO_LEADER);
-        view.outdated = core.partitions().image();
+    /** Returns an image in which the brokers 1 to 3 have the replicas of the metadata. */
+    private static ClusterImage threeBrokers() {
+        ClusterImage one = core.partitions().image();
+        BrokerEntry own = one.brokers().values().iterator().next();
+        List<Integer> ids = List.of(1, 2, 3);
+        SortedMap<Integer, BrokerEntry> brokers = new TreeMap<>();
+        ids.forEach(id -> brokers.put(id, new BrokerEntry(id, "", own.listeners(), 1, own.state(), List.of(), 0)));
+        SortedMap<Integer, ShardEntry> shards = new TreeMap<>(one.shards());
+        shards.put(ShardEntry.METADATA_SHARD, new ShardEntry(ShardEntry.METADATA_SHARD, ShardEntry.Kind.METADATA, ids));
+        return new ClusterImage(
+                one.clusterId(),
+                one.version(),
+                brokers,
+                shards,
+                one.topics(),
+                one.slots(),
+                one.nextProducerId(),
+                one.formats(),
+                one.access(),
+                one.namespaces(),
+                one.layout(),
+                one.quotas(),
+                one.backups(),
+                one.links());
+    }
 
-        assertThat(metadata("[]").brokers()).hasSize(1);
+    private void assertListed(Integer... brokers) throws Exception {
+        assertThat(metadata("[]").brokers()).extracting(one -> one.nodeId()).containsExactly(brokers);
+        assertThat(view.ask(new DescribeClusterRequestData(), 2, DescribeClusterResponseData.class)
+                        .brokers())
+                .extracting(one -> one.brokerId())
+                .containsExactly(brokers);
+    }
+
+    @Test
+    void aBrokerThatIsCutOffListsAllBrokers() throws Exception {
+        view.outdated = threeBrokers();
+        view.reachable = Set.of(1);
+        view.nextLeaders.put(ShardEntry.METADATA_SHARD, Routes.NO_LEADER);
+
+        assertListed(1, 2, 3);
+    }
+
+    @Test
+    void aLostLeaderOfTheMetadataIsNotListedDuringTheElection() throws Exception {
+        view.outdated = threeBrokers();
+        view.reachable = Set.of(1, 2);
+        view.nextLeaders.put(ShardEntry.METADATA_SHARD, Routes.NO_LEADER);
+        assertListed(1, 2);
+
+        view.nextLeaders.put(ShardEntry.METADATA_SHARD, new LeaderTable.Leader(1, 3));
+        assertListed(1, 2);
+        assertThat(metadata("[]").controllerId()).isEqualTo(-1);
+
+        view.nextLeaders.put(ShardEntry.METADATA_SHARD, new LeaderTable.Leader(2, 2));
+        assertListed(1, 2);
+        assertThat(metadata("[]").controllerId()).isEqualTo(2);
     }
 
     @Test

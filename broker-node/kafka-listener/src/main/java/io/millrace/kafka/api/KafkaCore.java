@@ -104,19 +104,26 @@ public record KafkaCore(
     }
 
     /**
-     * Returns the brokers that are up. Admin clients send some requests to each of them, and fail if one is down. While
-     * the metadata is not current, this broker may be the one that is cut off, so clients keep the addresses of all.
+     * Returns the brokers that are up. Admin clients send some requests to each of them, and fail if one is down. A
+     * broker that may itself be cut off returns all, so that its clients keep the addresses of the others.
      *
      * @param leaders the brokers that the response names as leaders; clients need their addresses in any case
      */
     List<BrokerEntry> liveBrokers(Set<Integer> leaders) {
-        if (!core.partitions().isCurrent()) {
+        Set<Integer> reachable = health.glance().reachable();
+        if (mayBeCutOff(reachable)) {
             return brokers();
         }
-        Set<Integer> reachable = health.glance().reachable();
         return brokers().stream()
                 .filter(broker -> reachable.contains(broker.id()) || leaders.contains(broker.id()))
                 .toList();
+    }
+
+    /** The metadata is not current during an election either, but this broker then reaches a majority of its replicas. */
+    private boolean mayBeCutOff(Set<Integer> reachable) {
+        List<Integer> voters = replicas(ShardEntry.METADATA_SHARD);
+        return !core.partitions().isCurrent()
+                && 2 * voters.stream().filter(reachable::contains).count() <= voters.size();
     }
 
     /** Returns the address of a broker; null if Kafka clients cannot reach it. */
@@ -131,9 +138,13 @@ public record KafkaCore(
         return broker == LeaderTable.UNKNOWN || address(broker) == null ? NONE : broker;
     }
 
-    /** Returns the leader of the metadata shard, which is the controller in Kafka's protocol. */
+    /**
+     * Returns the leader of the metadata shard, which is the controller in Kafka's protocol. The last known leader does not
+     * count once this broker has lost all contact with it, because the controller is listed among the brokers that are up.
+     */
     int controller() {
-        return leader(ShardEntry.METADATA_SHARD);
+        int leader = leader(ShardEntry.METADATA_SHARD);
+        return core.partitions().isCurrent() || health.glance().reachable().contains(leader) ? leader : NONE;
     }
 
     /**
