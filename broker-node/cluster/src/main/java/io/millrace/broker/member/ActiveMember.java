@@ -1,5 +1,6 @@
 package io.millrace.broker.member;
 
+import com.google.common.collect.Maps;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.controller.ControllerRuntime;
 import io.millrace.broker.copy.ReplicaCopies;
@@ -159,24 +160,28 @@ public final class ActiveMember implements AutoCloseable {
     private void queryLeaders() {
         Set<Integer> shards = new HashSet<>(view.image().shards().keySet());
         shards.addAll(own.shards().ids());
-        Map<Integer, ReplicaState> leaders = watch.refresh(
-                view.image(),
-                shards,
-                own.shards().ids(),
-                due -> inspector.leaders(
-                        due, due.stream().flatMap(this::possibleLeaders).collect(Collectors.toSet())));
+        Map<Integer, ReplicaState> leaders = watch.refresh(view.image(), shards, own.shards().ids(), this::query);
         reports.update(leaders, shards);
         catchUp.observe(leaders);
     }
 
-    /** A shard may have a leader that this broker's replica does not know. */
+    private Map<Integer, ReplicaState> query(Set<Integer> shards) {
+        Map<Integer, BrokerStatus> answers = inspector.replicas(
+                shards, shards.stream().flatMap(this::possibleLeaders).collect(Collectors.toSet()));
+        reports.queried(Maps.filterKeys(view.image().shards(), shards::contains).values(), answers);
+        return BrokerStatus.leaders(answers.values());
+    }
+
+    /** A shard may have a leader that this broker does not know, or may have lost the one that it knows. */
     private Stream<Integer> possibleLeaders(int shard) {
         int leader = membership.leaders().broker(shard);
-        return leader == LeaderTable.UNKNOWN
-                ? Stream.ofNullable(view.image().shards().get(shard))
-                        .flatMap(entry -> entry.replicas().stream())
-                        .filter(membership::isConnected)
-                : Stream.of(leader);
+        Stream<Integer> replicas = Stream.ofNullable(view.image().shards().get(shard))
+                .flatMap(entry -> entry.replicas().stream())
+                .filter(membership::isConnected);
+        if (leader == LeaderTable.UNKNOWN) {
+            return replicas;
+        }
+        return reports.isLed(shard) ? Stream.of(leader) : Stream.concat(Stream.of(leader), replicas);
     }
 
     private void sampleDisk() {
@@ -203,6 +208,7 @@ public final class ActiveMember implements AutoCloseable {
                         follower.isCurrent(),
                         own.shards().ids().stream().anyMatch(own::leads),
                         hasNewLeader.or(reports::isLed),
+                        reports::isLeaderless,
                         isConnected,
                         membership.silentBrokers()::isSilent));
         calls.isolated(isolation.declinesLeadership());

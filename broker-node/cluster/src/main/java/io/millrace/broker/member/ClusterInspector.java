@@ -87,10 +87,9 @@ record ClusterInspector(
         return statuses;
     }
 
-    /** Returns the reports of those leaders of the shards that are among the brokers, and answer in time. */
-    Map<Integer, ReplicaState> leaders(Set<Integer> shards, Set<Integer> brokers) {
-        return BrokerStatus.leaders(statuses(brokers, StatusRequest.newBuilder().addAllShards(shards))
-                .values());
+    /** Returns the status of this broker, and the replicas of the shards on each of the brokers that answers in time. */
+    Map<Integer, BrokerStatus> replicas(Set<Integer> shards, Set<Integer> brokers) {
+        return statuses(brokers, StatusRequest.newBuilder().addAllShards(shards));
     }
 
     private static Set<Integer> members(ClusterImage image) {

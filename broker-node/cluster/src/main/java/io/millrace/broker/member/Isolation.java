@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides from periodic samples whether a network failure separates this broker from leaders. A shard is
- * <em>unreachable</em> if no leader of it responds while one of its replicas is silent. A shard that has lost its
- * majority is not, as long as this broker reaches another one: no other broker would serve it either. Thread safe, and
- * without a clock or I/O of its own.
+ * <em>unreachable</em> if no leader of it responds while one of its replicas is silent. It is not if no other
+ * broker would serve it either: if a majority of its replicas reports no leader, or if it has lost its majority while this
+ * broker reaches another shard. Thread safe, and without a clock or I/O of its own.
  */
 final class Isolation {
     /** After this time the broker transfers its shards, and releases its Kafka clients if it leads none. */
@@ -32,6 +32,7 @@ final class Isolation {
      *
      * @param isCurrent whether it follows the metadata
      * @param isLed whether a leader of a shard responds
+     * @param isLeaderless as {@link LeaderReports#isLeaderless}
      * @param isConnected whether a broker is this one, or has a stream to it
      * @param isSilent whether a broker has stopped responding without closing its connections
      */
@@ -40,6 +41,7 @@ final class Isolation {
             boolean isCurrent,
             boolean leadsAny,
             IntPredicate isLed,
+            IntPredicate isLeaderless,
             IntPredicate isConnected,
             IntPredicate isSilent) {
         private boolean hasSilentReplica(ShardEntry shard) {
@@ -64,6 +66,7 @@ final class Isolation {
         Set<Integer> unreachable = sample.shards().stream()
                 .filter(shard -> shard.state() != ShardEntry.State.CREATING
                         && !sample.isLed().test(shard.id())
+                        && !sample.isLeaderless().test(shard.id())
                         && sample.hasSilentReplica(shard)
                         && (reachesNoLeader || sample.reachesMajority(shard)))
                 .map(ShardEntry::id)

@@ -2,7 +2,9 @@ package io.millrace.broker.member;
 
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ReplicaState;
+import io.millrace.replication.Leadership;
 import io.millrace.replication.ReplicaLag;
 import java.util.Collection;
 import java.util.List;
@@ -10,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 
 /**
  * What the leader of each shard last reported about its followers, for answers that cannot wait for a query. A report
@@ -18,6 +21,7 @@ import java.util.concurrent.ConcurrentHashMap;
 final class LeaderReports {
     private final Map<Integer, ReplicaState> byShard = new ConcurrentHashMap<>();
     private volatile Map<Integer, ReplicaState> latest = Map.of();
+    private volatile Set<Integer> leaderless = Set.of();
 
     /** Stores new reports, and forgets those of shards that no longer exist. */
     void update(Map<Integer, ReplicaState> reports, Set<Integer> shards) {
@@ -29,6 +33,25 @@ final class LeaderReports {
     /** Whether a leader of the shard responded to the last query. */
     boolean isLed(int shard) {
         return latest.containsKey(shard);
+    }
+
+    /** Stores which of the queried shards have no leader according to the brokers that have responded. */
+    void queried(Collection<ShardEntry> shards, Map<Integer, BrokerStatus> statuses) {
+        Set<Integer> followed = statuses.values().stream()
+                .flatMap(status -> status.replicas().stream())
+                .filter(replica -> replica.leader() != Leadership.NO_LEADER && replica.quarantined().isEmpty())
+                .map(ReplicaState::shard)
+                .collect(Collectors.toSet());
+        leaderless = shards.stream()
+                .filter(shard -> !followed.contains(shard.id())
+                        && 2 * shard.replicas().stream().filter(statuses::containsKey).count() > shard.replicas().size())
+                .map(ShardEntry::id)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** Whether a majority of the shard's brokers responded to the last query, and no replica knew a leader. */
+    boolean isLeaderless(int shard) {
+        return leaderless.contains(shard);
     }
 
     /** Whether no leader of this term or a later one has responded yet. */

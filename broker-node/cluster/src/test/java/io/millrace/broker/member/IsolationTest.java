@@ -20,6 +20,7 @@ class IsolationTest {
     private long now;
     private boolean leadsAny;
     private Set<Integer> led = Set.of(0, 1, 2);
+    private Set<Integer> leaderless = Set.of();
     private Set<Integer> silent = Set.of();
     private Set<Integer> stopped = Set.of();
 
@@ -29,6 +30,7 @@ class IsolationTest {
                 led.contains(0),
                 leadsAny,
                 led::contains,
+                leaderless::contains,
                 broker -> !silent.contains(broker) && !stopped.contains(broker),
                 silent::contains);
         isolation.observe(now, sample);
@@ -84,6 +86,17 @@ class IsolationTest {
 
         assertThat(after(Duration.ofMinutes(1))).isEqualTo(Reach.FULL);
         assertThat(isolation.shouldLeave()).isFalse();
+    }
+
+    @Test
+    void shardsThatAConnectedMajorityReportsWithoutALeaderIsolateNoBroker() {
+        silent = Set.of(3);
+        led = Set.of(1);
+        leaderless = Set.of(0, 2);
+
+        assertThat(after(Duration.ofMinutes(1))).isEqualTo(Reach.FULL);
+        assertThat(isolation.shouldLeave()).isFalse();
+        assertThat(isolation.declinesLeadership()).isFalse();
     }
 
     @Test

@@ -2,8 +2,11 @@ package io.millrace.broker.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.CopyState;
 import io.millrace.broker.ops.ReplicaState;
+import io.millrace.replication.Leadership;
 import io.millrace.replication.LogEnd;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.ReplicaLag;
@@ -55,6 +58,25 @@ class LeaderReportsTest {
             assertThat(reports.isOutOfSync(1, 2)).isEqualTo(state == State.LAGGING || state == State.DISCONNECTED);
         }
         assertThat(reports.isOutOfSync(1, 4)).as("a broker that is no voter").isTrue();
+    }
+
+    private boolean isLeaderless(Map<Integer, BrokerStatus> statuses) {
+        reports.queried(List.of(new ShardEntry(1, ShardEntry.Kind.DATA, List.of(1, 2, 3))), statuses);
+        return reports.isLeaderless(1);
+    }
+
+    @Test
+    void aShardIsLeaderlessIfAMajorityRespondsAndNoReplicaKnowsALeader() {
+        BrokerStatus candidate = LeaderStates.status(LeaderStates.follower(1, Leadership.NO_LEADER, ""));
+        BrokerStatus follower = LeaderStates.status(LeaderStates.follower(1, 3, ""));
+        BrokerStatus quarantined = LeaderStates.status(LeaderStates.follower(1, 3, "corrupt"));
+        BrokerStatus empty = LeaderStates.status();
+
+        assertThat(isLeaderless(Map.of(1, candidate, 2, quarantined))).isTrue();
+        assertThat(isLeaderless(Map.of(1, candidate, 2, empty))).isTrue();
+        assertThat(isLeaderless(Map.of(1, candidate, 2, follower))).isFalse();
+        assertThat(isLeaderless(Map.of(1, candidate, 4, empty))).as("no majority").isFalse();
+        assertThat(isLeaderless(Map.of(1, candidate, 2, empty, 4, follower))).as("during a move").isFalse();
     }
 
     @Test
