@@ -21,8 +21,11 @@ final class Isolation {
     /** After this time the broker transfers its shards, and releases its Kafka clients if it leads none. */
     static final Duration PATIENCE = Duration.ofSeconds(3);
 
-    /** A closed connection costs an AMQP client more, so an election or a transfer has time to end first. */
-    static final Duration CLIENT_PATIENCE = Duration.ofSeconds(6);
+    /**
+     * A closed connection is costly for an AMQP client, and a new leader of the metadata is for all brokers. An election
+     * or a transfer therefore has time to end first.
+     */
+    static final Duration LONG_PATIENCE = Duration.ofSeconds(6);
 
     /** The silent broker may be lost for good, which must not disturb the balance of leaders forever. */
     static final Duration MAX_DECLINE = Duration.ofMinutes(10);
@@ -85,7 +88,7 @@ final class Isolation {
         if (hasLasted(leftNanos, MAX_DECLINE) || sample.shards().stream().noneMatch(sample::hasSilentReplica)) {
             leftNanos = null;
         }
-        Set<Integer> lasting = unreachableFor(CLIENT_PATIENCE);
+        Set<Integer> lasting = unreachableFor(LONG_PATIENCE);
         reach = new Reach(hasLasted(strandedSince, PATIENCE), lasting, reachesNoLeader && !lasting.isEmpty());
     }
 
@@ -105,9 +108,12 @@ final class Isolation {
         return isCurrent ? new Reach(false, sampled.unreachableShards(), false) : sampled;
     }
 
-    /** Returns whether another broker should lead, because coordinators need the leaders of all shards. */
-    synchronized boolean shouldLeave() {
-        return !unreachableFor(PATIENCE).isEmpty();
+    /**
+     * Returns whether another broker should lead, because coordinators need the leaders of all shards. The leader of the
+     * metadata first waits for the broker at the other end of the cut to leave, which one of an earlier release never does.
+     */
+    synchronized boolean shouldLeave(boolean leadsMetadata) {
+        return !unreachableFor(leadsMetadata ? LONG_PATIENCE : PATIENCE).isEmpty();
     }
 
     /** Records that this broker transfers leadership because of the network. */

@@ -161,18 +161,13 @@ final class LeaderBalance {
         return shards.ids().stream().noneMatch(own::leads);
     }
 
-    /**
-     * Transfers every shard if this broker cannot reach the leaders of all shards, which its coordinators need. The leader
-     * of the metadata stays, because the broker at the other end of the cut leaves.
-     */
+    /** Transfers every shard if this broker cannot reach the leaders of all shards, which its coordinators need. */
     void leaveIsolated(Isolation isolation) {
-        if (own.leads(ShardEntry.METADATA_SHARD)) {
-            return;
-        }
+        boolean leadsMetadata = own.leads(ShardEntry.METADATA_SHARD);
         boolean isFirst = !isolation.hasLeft();
         SortedMap<Integer, List<RaftVoter>> targets = targets(
-                shard -> own.leads(shard) && isolation.shouldLeave(), askedOnce(), all -> all.afterIsolation(isFirst));
-        if (!targets.isEmpty() && isolation.shouldLeave()) {
+                shard -> own.leads(shard) && isolation.shouldLeave(leadsMetadata), askedOnce(), all -> all.afterIsolation(isFirst));
+        if (!targets.isEmpty() && isolation.shouldLeave(leadsMetadata)) {
             isolation.leadershipLeft();
             LOG.warn(
                     "This broker cannot reach the leaders of all shards; transferring leadership of shards {} to other"

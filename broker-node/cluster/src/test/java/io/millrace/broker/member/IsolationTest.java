@@ -46,7 +46,7 @@ class IsolationTest {
 
         assertThat(after(Isolation.PATIENCE.minusNanos(1))).isEqualTo(Reach.FULL);
         assertThat(after(Duration.ofNanos(1))).isEqualTo(new Reach(true, Set.of(), false));
-        assertThat(after(Isolation.CLIENT_PATIENCE)).isEqualTo(new Reach(true, Set.of(0, 1, 2), true));
+        assertThat(after(Isolation.LONG_PATIENCE)).isEqualTo(new Reach(true, Set.of(0, 1, 2), true));
         assertThat(isolation.reach(true)).isEqualTo(new Reach(false, Set.of(0, 1, 2), false));
 
         silent = Set.of();
@@ -59,7 +59,7 @@ class IsolationTest {
         silent = Set.of(2);
         led = Set.of(2);
         var unused = after(Isolation.PATIENCE.minusNanos(1));
-        assertThat(isolation.shouldLeave()).isFalse();
+        assertThat(isolation.shouldLeave(false)).isFalse();
         assertThat(isolation.declinesLeadership()).isTrue();
 
         led = Set.of(0, 1, 2);
@@ -72,11 +72,24 @@ class IsolationTest {
         silent = Set.of(2);
         led = Set.of(1, 2);
         leadsAny = true;
-        assertThat(after(Isolation.CLIENT_PATIENCE)).isEqualTo(new Reach(false, Set.of(0), false));
-        assertThat(isolation.shouldLeave()).isTrue();
+        assertThat(after(Isolation.LONG_PATIENCE)).isEqualTo(new Reach(false, Set.of(0), false));
+        assertThat(isolation.shouldLeave(false)).isTrue();
 
         leadsAny = false;
         assertThat(after(Isolation.PATIENCE).isStranded()).isTrue();
+    }
+
+    @Test
+    void theLeaderOfTheMetadataLeavesOnlyIfTheOtherEndOfTheCutDoesNot() {
+        silent = Set.of(2);
+        led = Set.of(0, 2);
+        leadsAny = true;
+        var unused = after(Isolation.LONG_PATIENCE.minusNanos(1));
+        assertThat(isolation.shouldLeave(false)).isTrue();
+        assertThat(isolation.shouldLeave(true)).isFalse();
+
+        unused = after(Duration.ofNanos(1));
+        assertThat(isolation.shouldLeave(true)).isTrue();
     }
 
     @Test
@@ -85,7 +98,7 @@ class IsolationTest {
         led = Set.of(0, 1);
 
         assertThat(after(Duration.ofMinutes(1))).isEqualTo(Reach.FULL);
-        assertThat(isolation.shouldLeave()).isFalse();
+        assertThat(isolation.shouldLeave(false)).isFalse();
     }
 
     @Test
@@ -95,7 +108,7 @@ class IsolationTest {
         leaderless = Set.of(0, 2);
 
         assertThat(after(Duration.ofMinutes(1))).isEqualTo(Reach.FULL);
-        assertThat(isolation.shouldLeave()).isFalse();
+        assertThat(isolation.shouldLeave(false)).isFalse();
         assertThat(isolation.declinesLeadership()).isFalse();
     }
 
