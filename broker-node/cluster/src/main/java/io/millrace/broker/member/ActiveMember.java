@@ -69,7 +69,6 @@ public final class ActiveMember implements AutoCloseable {
     private final MetadataFollower follower;
     private final CatchUp catchUp;
     private final LeaderBalance balance;
-    private final MetadataOutage outage;
     private final LeaderSearch search;
     private final RaftAddressUpdate raftAddresses;
     private final LeaderReports reports = new LeaderReports();
@@ -115,7 +114,6 @@ public final class ActiveMember implements AutoCloseable {
                 membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaImage);
         this.catchUp = new CatchUp(own, self);
         this.balance = new LeaderBalance(self, own, transfers, leaderRacks, view::image, this::status, nanos);
-        this.outage = new MetadataOutage(this::isCurrent, balance::leaveOutdatedMetadata);
         this.raftAddresses = new RaftAddressUpdate(membership, own, router);
         this.search = new LeaderSearch(
                 self,
@@ -160,7 +158,8 @@ public final class ActiveMember implements AutoCloseable {
     private void queryLeaders() {
         Set<Integer> shards = new HashSet<>(view.image().shards().keySet());
         shards.addAll(own.shards().ids());
-        Map<Integer, ReplicaState> leaders = watch.refresh(view.image(), shards, own.shards().ids(), this::query);
+        Map<Integer, ReplicaState> leaders =
+                watch.refresh(view.image(), shards, own.shards().ids(), this::query);
         reports.update(leaders, shards);
         catchUp.observe(leaders);
     }
@@ -234,7 +233,6 @@ public final class ActiveMember implements AutoCloseable {
         tasks.every("leader-search", INTERVAL, search::look);
         tasks.every("catch-up", INTERVAL, this::queryLeaders);
         tasks.every("leader-balance", INTERVAL, balance::look);
-        tasks.every("metadata-outage", INTERVAL, outage::check);
         tasks.every("disk-samples", DISK_INTERVAL, this::sampleDisk);
         tasks.every("slow-disk-transfers", DISK_INTERVAL, balance::leaveSlowDisk);
         tasks.every("reach-samples", REACH_INTERVAL, this::sampleReach);
@@ -360,7 +358,7 @@ public final class ActiveMember implements AutoCloseable {
     }
 
     public MetadataState metadataState() {
-        return outage.state();
+        return isolation.metadataState(follower.isCurrent());
     }
 
     public ClusterHealth health() {
@@ -377,7 +375,7 @@ public final class ActiveMember implements AutoCloseable {
      * that is cut off has no available shard, and one that has restarted has not caught up, so neither serves.
      */
     public boolean isServing() {
-        if (reach().isStranded() || metadataState() == MetadataState.OUTDATED) {
+        if (reach().isStranded()) {
             return false; // The listeners refuse clients.
         }
         boolean hasAvailableShard =

@@ -1,11 +1,15 @@
 package io.millrace.broker.member;
 
+import io.millrace.broker.login.MetadataState;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.Reach;
+import io.millrace.replication.Leadership;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
@@ -15,7 +19,11 @@ import org.jspecify.annotations.Nullable;
  * Decides from periodic samples whether a network failure separates this broker from leaders. A shard is
  * <em>unreachable</em> if no leader of it responds while one of its replicas is silent. It is not if no other
  * broker would serve it either: if a majority of its replicas reports no leader, or if it has lost its majority while this
- * broker reaches another shard. Thread safe, and without a clock or I/O of its own.
+ * broker reaches another shard.
+ *
+ * <p>A broker that has lost the leader of the metadata, for whatever reason, misses changes, including revocations. It
+ * therefore <em>withdraws</em> if others follow that leader. If none does, nothing can change, and all keep serving. Thread
+ * safe, and without a clock or I/O of its own.
  */
 final class Isolation {
     /** After this time the broker transfers its shards, and releases its Kafka clients if it leads none. */
@@ -26,6 +34,9 @@ final class Isolation {
      * or a transfer therefore has time to end first.
      */
     static final Duration LONG_PATIENCE = Duration.ofSeconds(6);
+
+    /** After this time without current metadata the broker withdraws. An election ends well before. */
+    static final Duration METADATA_PATIENCE = Duration.ofSeconds(5);
 
     /** The silent broker may be lost for good, which must not disturb the balance of leaders forever. */
     static final Duration MAX_DECLINE = Duration.ofMinutes(10);
@@ -59,9 +70,11 @@ final class Isolation {
 
     private final Map<Integer, Long> unreachableSince = new HashMap<>();
     private @Nullable Long strandedSince;
+    private @Nullable Long outdatedSince;
     private @Nullable Long leftNanos;
     private long sampledNanos;
     private volatile Reach reach = Reach.FULL;
+    private volatile boolean hasWithdrawn;
 
     synchronized void observe(long nowNanos, Sample sample) {
         sampledNanos = nowNanos;
@@ -80,16 +93,21 @@ final class Isolation {
         boolean isStranded = !sample.isCurrent()
                 && !sample.leadsAny()
                 && (reachesNoLeader || unreachable.contains(ShardEntry.METADATA_SHARD));
-        if (!isStranded) {
-            strandedSince = null;
-        } else if (strandedSince == null) {
-            strandedSince = nowNanos;
+        strandedSince = since(strandedSince, isStranded);
+        outdatedSince = since(outdatedSince, !sample.isCurrent());
+        if (sample.isCurrent()) {
+            hasWithdrawn = false;
         }
         if (hasLasted(leftNanos, MAX_DECLINE) || sample.shards().stream().noneMatch(sample::hasSilentReplica)) {
             leftNanos = null;
         }
         Set<Integer> lasting = unreachableFor(LONG_PATIENCE);
         reach = new Reach(hasLasted(strandedSince, PATIENCE), lasting, reachesNoLeader && !lasting.isEmpty());
+    }
+
+    /** Returns the time since which a condition holds, or null if it does not. */
+    private @Nullable Long since(@Nullable Long sinceNanos, boolean holds) {
+        return holds ? Objects.requireNonNullElse(sinceNanos, sampledNanos) : null;
     }
 
     private boolean hasLasted(@Nullable Long sinceNanos, Duration time) {
@@ -105,7 +123,27 @@ final class Isolation {
     /** @param isCurrent now, so that a broker that has just become ready does not refuse clients until the next sample */
     Reach reach(boolean isCurrent) {
         Reach sampled = reach;
-        return isCurrent ? new Reach(false, sampled.unreachableShards(), false) : sampled;
+        return new Reach(
+                !isCurrent && (sampled.isStranded() || hasWithdrawn),
+                sampled.unreachableShards(),
+                !isCurrent && sampled.isCutOff());
+    }
+
+    /** @param isCurrent as for {@link #reach} */
+    MetadataState metadataState(boolean isCurrent) {
+        if (isCurrent) {
+            return MetadataState.CURRENT;
+        }
+        return hasWithdrawn ? MetadataState.OUTDATED : MetadataState.UNCONFIRMED;
+    }
+
+    synchronized boolean shouldWithdraw() {
+        return hasLasted(outdatedSince, METADATA_PATIENCE);
+    }
+
+    /** Records the result of an attempt to withdraw: whether the cluster continues without this broker. */
+    synchronized void withdrew(boolean isReplaced) {
+        hasWithdrawn = isReplaced && shouldWithdraw();
     }
 
     /**
@@ -129,5 +167,26 @@ final class Isolation {
     /** After a transfer all leaders may be reachable, but only until leadership returns. */
     synchronized boolean declinesLeadership() {
         return leftNanos != null || !unreachableSince.isEmpty();
+    }
+
+    /**
+     * Whether another broker follows the leader of the metadata. One that does not declines leadership. A broker of an
+     * earlier release shows it only by its replica of the metadata.
+     */
+    static boolean followsMetadata(BrokerStatus other) {
+        return !other.declinesLeadership()
+                && other.replicas().stream()
+                        .noneMatch(replica -> replica.shard() == ShardEntry.METADATA_SHARD
+                                && !replica.leading()
+                                && replica.leader() == Leadership.NO_LEADER);
+    }
+
+    /**
+     * Whether another broker shows that the metadata has a leader. Only a replica of the metadata can, because a broker of an
+     * earlier release without one always seems to follow.
+     */
+    static boolean knowsMetadataLeader(BrokerStatus other) {
+        return followsMetadata(other)
+                && other.replicas().stream().anyMatch(replica -> replica.shard() == ShardEntry.METADATA_SHARD);
     }
 }

@@ -136,16 +136,24 @@ final class LeaderBalance {
         started.join();
     }
 
+    /** Makes the transfers that the isolation of this broker requires now. */
+    void leaveIsolated(Isolation isolation) {
+        leaveCut(isolation);
+        if (isolation.shouldWithdraw()) {
+            isolation.withdrew(leaveOutdatedMetadata());
+        }
+    }
+
     /**
      * Transfers every shard that has a voter which follows the leader of the metadata. Returns whether the cluster continues
      * without this broker: it leads no shard, and another broker follows that leader.
      */
-    boolean leaveOutdatedMetadata() {
+    private boolean leaveOutdatedMetadata() {
         IntFunction<Optional<BrokerStatus>> others = askedOnce();
         if (image.get().brokers().keySet().stream()
                 .filter(broker -> broker != self)
                 .flatMap(broker -> others.apply(broker).stream())
-                .noneMatch(MetadataOutage::knowsLeader)) {
+                .noneMatch(Isolation::knowsMetadataLeader)) {
             return false;
         }
         SortedMap<Integer, List<RaftVoter>> targets = targets(
@@ -162,11 +170,13 @@ final class LeaderBalance {
     }
 
     /** Transfers every shard if this broker cannot reach the leaders of all shards, which its coordinators need. */
-    void leaveIsolated(Isolation isolation) {
+    private void leaveCut(Isolation isolation) {
         boolean leadsMetadata = own.leads(ShardEntry.METADATA_SHARD);
         boolean isFirst = !isolation.hasLeft();
         SortedMap<Integer, List<RaftVoter>> targets = targets(
-                shard -> own.leads(shard) && isolation.shouldLeave(leadsMetadata), askedOnce(), all -> all.afterIsolation(isFirst));
+                shard -> own.leads(shard) && isolation.shouldLeave(leadsMetadata),
+                askedOnce(),
+                all -> all.afterIsolation(isFirst));
         if (!targets.isEmpty() && isolation.shouldLeave(leadsMetadata)) {
             isolation.leadershipLeft();
             LOG.warn(

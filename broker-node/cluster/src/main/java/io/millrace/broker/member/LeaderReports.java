@@ -39,12 +39,17 @@ final class LeaderReports {
     void queried(Collection<ShardEntry> shards, Map<Integer, BrokerStatus> statuses) {
         Set<Integer> followed = statuses.values().stream()
                 .flatMap(status -> status.replicas().stream())
-                .filter(replica -> replica.leader() != Leadership.NO_LEADER && replica.quarantined().isEmpty())
+                .filter(replica -> replica.leader() != Leadership.NO_LEADER
+                        && replica.quarantined().isEmpty())
                 .map(ReplicaState::shard)
                 .collect(Collectors.toSet());
         leaderless = shards.stream()
                 .filter(shard -> !followed.contains(shard.id())
-                        && 2 * shard.replicas().stream().filter(statuses::containsKey).count() > shard.replicas().size())
+                        && 2
+                                        * shard.replicas().stream()
+                                                .filter(statuses::containsKey)
+                                                .count()
+                                > shard.replicas().size())
                 .map(ShardEntry::id)
                 .collect(Collectors.toUnmodifiableSet());
     }

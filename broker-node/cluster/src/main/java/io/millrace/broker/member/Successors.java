@@ -65,7 +65,8 @@ record Successors(
 
     /** Returns the voters that follow the leader of the metadata, the most suitable first. */
     List<RaftVoter> withCurrentMetadata() {
-        return ranked(candidates().filter(other -> canVote(other.status()) && MetadataOutage.follows(other.status())));
+        return ranked(
+                candidates().filter(other -> canVote(other.status()) && Isolation.followsMetadata(other.status())));
     }
 
     /**

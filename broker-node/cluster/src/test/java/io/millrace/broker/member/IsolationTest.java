@@ -2,8 +2,11 @@ package io.millrace.broker.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.login.MetadataState;
 import io.millrace.broker.metadata.image.ShardEntry;
+import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.Reach;
+import io.millrace.replication.Leadership;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -126,6 +129,61 @@ class IsolationTest {
         led = Set.of();
 
         assertThat(after(Duration.ofMinutes(1))).isEqualTo(new Reach(true, Set.of(), false));
+    }
+
+    @Test
+    void electionsOfTheMetadataCauseNoWithdrawal() {
+        for (int election = 0; election < 3; election++) {
+            led = Set.of(1, 2);
+            assertThat(after(Isolation.METADATA_PATIENCE.minusNanos(1))).isEqualTo(Reach.FULL);
+            assertThat(isolation.shouldWithdraw()).isFalse();
+            assertThat(isolation.metadataState(false)).isEqualTo(MetadataState.UNCONFIRMED);
+            led = Set.of(0, 1, 2);
+            assertThat(after(Duration.ofSeconds(1))).isEqualTo(Reach.FULL);
+        }
+    }
+
+    private void assertWithdrawn(boolean expected) {
+        assertThat(isolation.metadataState(false))
+                .isEqualTo(expected ? MetadataState.OUTDATED : MetadataState.UNCONFIRMED);
+        assertThat(isolation.reach(false).isStranded()).isEqualTo(expected);
+    }
+
+    @Test
+    void aBrokerIsOutdatedAndStrandedOnlyWhileOthersCanReplaceIt() {
+        led = Set.of(1, 2);
+        var unused = after(Isolation.METADATA_PATIENCE);
+        assertThat(isolation.shouldWithdraw()).isTrue();
+        assertWithdrawn(false);
+
+        isolation.withdrew(true);
+        assertWithdrawn(true);
+        isolation.withdrew(false);
+        assertWithdrawn(false);
+        isolation.withdrew(true);
+        assertThat(isolation.metadataState(true)).isEqualTo(MetadataState.CURRENT);
+        assertThat(isolation.reach(true)).isEqualTo(Reach.FULL);
+
+        led = Set.of(0, 1, 2);
+        unused = after(Duration.ZERO);
+        assertWithdrawn(false);
+        // A transfer can end after the metadata has returned.
+        isolation.withdrew(true);
+        assertWithdrawn(false);
+    }
+
+    @Test
+    void onlyAReplicaOfTheMetadataShowsThatItHasALeader() {
+        BrokerStatus follower = LeaderStates.status(LeaderStates.follower(0, 2, ""));
+        BrokerStatus candidate = LeaderStates.status(LeaderStates.follower(0, Leadership.NO_LEADER, ""));
+        BrokerStatus other = LeaderStates.status(LeaderStates.follower(1, 2, ""));
+
+        assertThat(List.of(follower, candidate, other))
+                .map(Isolation::knowsMetadataLeader)
+                .containsExactly(true, false, false);
+        assertThat(List.of(follower, candidate, other))
+                .map(Isolation::followsMetadata)
+                .containsExactly(true, false, true);
     }
 
     @Test

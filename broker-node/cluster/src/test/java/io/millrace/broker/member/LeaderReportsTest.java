@@ -75,8 +75,12 @@ class LeaderReportsTest {
         assertThat(isLeaderless(Map.of(1, candidate, 2, quarantined))).isTrue();
         assertThat(isLeaderless(Map.of(1, candidate, 2, empty))).isTrue();
         assertThat(isLeaderless(Map.of(1, candidate, 2, follower))).isFalse();
-        assertThat(isLeaderless(Map.of(1, candidate, 4, empty))).as("no majority").isFalse();
-        assertThat(isLeaderless(Map.of(1, candidate, 2, empty, 4, follower))).as("during a move").isFalse();
+        assertThat(isLeaderless(Map.of(1, candidate, 4, empty)))
+                .as("no majority")
+                .isFalse();
+        assertThat(isLeaderless(Map.of(1, candidate, 2, empty, 4, follower)))
+                .as("during a move")
+                .isFalse();
     }
 
     @Test
