@@ -2,6 +2,7 @@ package io.millrace.amqp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.rabbitmq.client.AMQP;
@@ -10,6 +11,9 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.millrace.broker.metadata.image.TopicChanges;
+import io.millrace.broker.metadata.policy.QueueConfig;
+import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.client.Access.Kind;
 import io.millrace.client.Access.Operation;
 import io.millrace.client.Access.Rule;
@@ -33,6 +37,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
@@ -86,6 +92,58 @@ final class RouteRightsTest {
             await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(tenant.values("ledger")).containsExactly("allowed", "refused"));
         }
+    }
+
+    @Test
+    void onlyAWriterOfATopicMayPutTheTargetOfARouteOnIt() throws Exception {
+        try (Tenant tenant = new Tenant()) {
+            tenant.allow(Kind.TOPIC, "ledger", Operation.READ);
+            tenant.admin.admin().createTopic(NewTopic.of("ledger", 1));
+            tenant.asRoot(channel ->
+                    channel.queueDeclare("jobs", true, false, false, Map.of(TTL, 1, EXCHANGE, "", KEY, "dead")));
+            tenant.admin.policies().set(Model.policy("later", "^later", Map.of(EXCHANGE, "", KEY, "reserved")));
+
+            for (String target : List.of("dead", "reserved")) {
+                assertThatThrownBy(() -> tenant.user.queues().create(target, "ledger", true, QueueSettings.DEFAULT))
+                        .hasMessageContaining("dead letters are routed to that name");
+            }
+            tenant.user.queues().create("unrelated", "ledger", true, QueueSettings.DEFAULT);
+
+            tenant.allow(Kind.TOPIC, "ledger", Operation.WRITE);
+            tenant.user.queues().create("dead", "ledger", true, QueueSettings.DEFAULT);
+            tenant.asUser(channel -> publish(channel, "", "jobs", "allowed", List.of()));
+            await().atMost(PATIENCE).until(() -> tenant.values("ledger").contains("allowed"));
+        }
+    }
+
+    @Test
+    void aDeclarationGivesARouteOfAnEarlierReleaseItsAuthor() throws Exception {
+        try (Tenant tenant = new Tenant()) {
+            tenant.allow(Kind.TOPIC, "ledger", Operation.READ);
+            tenant.admin.admin().createTopic(NewTopic.of("ledger", 1));
+            tenant.admin.queues().create("dead", "ledger", true, QueueSettings.DEFAULT);
+            Step declare = channel ->
+                    channel.queueDeclare("older", true, false, false, Map.of(TTL, 1, EXCHANGE, "", KEY, "dead"));
+            tenant.asRoot(declare);
+            forgetDeclarer(tenant.admin.queues().describe("older").queue().topic());
+            tenant.asRoot(channel -> publish(channel, "", "older", "letter", List.of()));
+            await().atMost(PATIENCE)
+                    .until(() -> tenant.admin.queues().dead("older", 9).size() == 1);
+
+            tenant.asRoot(declare);
+            await().atMost(PATIENCE).until(() -> tenant.values("ledger").contains("letter"));
+        }
+    }
+
+    private static void forgetDeclarer(String topic) {
+        MetadataShard metadata = secured.broker.broker.core().metadata();
+        UUID id = metadata.image().topics().all().stream()
+                .filter(one -> one.name().equals(topic))
+                .findAny()
+                .orElseThrow()
+                .id();
+        var unused = metadata.topics()
+                .alter(id, new TopicChanges.Settings(Map.of(), Set.of(), Map.of(), Set.of(QueueConfig.DECLARER)));
     }
 
     @Seeds(10)
@@ -177,11 +235,13 @@ final class RouteRightsTest {
 
     /**
      * The user makes random changes, of which the broker refuses many. An administrator creates and deletes work queues,
-     * but no routes. Each topic begins with one record, whose value is the topic's name.
+     * and has declared a route of each kind to the names in {@link #TARGETS}, which only the user creates. Each topic
+     * begins with one record, whose value is the topic's name.
      */
     private static final class Model {
         private static final int STEPS = 70;
         private static final List<String> QUEUES = List.of("q0", "q1", "q2", "q3");
+        private static final List<String> TARGETS = List.of("of-arguments", "of-policy", "of-letter");
         private static final List<String> EXCHANGES = List.of("x0", "x1");
         private static final List<String> READ_ONLY = List.of("denied", "ungranted");
         private static final List<String> TOPICS = List.of("denied", "ungranted", "secret", "open");
@@ -207,6 +267,7 @@ final class RouteRightsTest {
             }
             tenant.deny("denied", Operation.WRITE);
             tenant.deny("secret", Operation.READ);
+            declareAdministratorsRoutes();
             for (int i = 0; i < STEPS; i++) {
                 attempt(this::step);
             }
@@ -223,6 +284,30 @@ final class RouteRightsTest {
             assertThat(received).as("%s", history).doesNotContain("secret");
         }
 
+        /** Each message that is published to the exchange {@code xall} dies in all three source queues. */
+        private void declareAdministratorsRoutes() throws Exception {
+            tenant.admin.policies().set(policy("root", "^by-policy$", Map.of(EXCHANGE, "", KEY, "of-policy")));
+            Map<String, Map<String, Object>> sources = Map.of(
+                    "by-arguments", Map.of(TTL, 1, EXCHANGE, "", KEY, "of-arguments"),
+                    "by-policy", Map.of(TTL, 1),
+                    "by-letter", Map.of(TTL, 1, EXCHANGE, ""));
+            tenant.asRoot(channel -> {
+                channel.exchangeDeclare("xall", "fanout");
+                for (var source : sources.entrySet()) {
+                    channel.queueDeclare(source.getKey(), true, false, false, source.getValue());
+                    channel.queueBind(source.getKey(), "xall", "");
+                }
+            });
+        }
+
+        /** The user creates the target of an administrator's route again, on another topic. */
+        private void replaceTarget(String target, String topic) throws Exception {
+            history.add(target + " on " + topic);
+            attempt(channel -> delete(target));
+            attempt(channel -> tenant.user.queues().create(target, topic, true, QueueSettings.DEFAULT));
+            tenant.asUser(channel -> publish(channel, "xall", target, "user", List.of()));
+        }
+
         private void attempt(Step step) throws Exception {
             try {
                 tenant.asUser(step);
@@ -233,9 +318,13 @@ final class RouteRightsTest {
 
         /** Gives each name in turn to a queue on a read-only topic, and makes messages die in the remaining queues. */
         private void redirectRoutes() throws Exception {
+            for (String target : TARGETS) {
+                replaceTarget(target, any(READ_ONLY));
+            }
             for (String target : QUEUES) {
                 attempt(channel -> delete(target));
-                attempt(channel -> tenant.user.queues().create(target, any(READ_ONLY), true, QueueSettings.DEFAULT));
+                MillraceClient creator = any(List.of(tenant.user, tenant.admin));
+                attempt(channel -> creator.queues().create(target, any(READ_ONLY), true, QueueSettings.DEFAULT));
                 for (String source : QUEUES) {
                     attempt(channel -> {
                         publish(channel, "", source, "user", List.of());
@@ -271,7 +360,7 @@ final class RouteRightsTest {
             String topic = any(TOPICS);
             String other = any(TOPICS);
             Map<String, Object> arguments = arguments();
-            int kind = random.nextInt(20);
+            int kind = random.nextInt(21);
             history.add(List.of(kind, queue, exchange, topic, other, arguments).toString());
             QueueSettings expiring = QueueSettings.DEFAULT
                     .withDeadLetterTopic(other)
@@ -294,7 +383,7 @@ final class RouteRightsTest {
                         channel.exchangeBind(any(EXCHANGES), exchange, "");
                     }
                 }
-                case 8 -> tenant.user.policies().set(policy(arguments));
+                case 8 -> tenant.user.policies().set(policy("p", "^q", arguments));
                 case 9 -> {
                     if (random.nextBoolean()) {
                         tenant.user.policies().delete(PolicyDefinition.Kind.POLICY, "p");
@@ -311,6 +400,7 @@ final class RouteRightsTest {
                     }
                 }
                 case 13, 14 -> publish(channel, exchange, queue, "user", List.of(any(QUEUES)));
+                case 15 -> replaceTarget(any(TARGETS), topic);
                 default -> publish(channel, "", queue, "user", List.of());
             }
         }
@@ -329,10 +419,10 @@ final class RouteRightsTest {
             return arguments;
         }
 
-        private static PolicyDefinition policy(Map<String, Object> arguments) {
+        static PolicyDefinition policy(String name, String pattern, Map<String, Object> arguments) {
             Map<String, Object> values = new HashMap<>();
-            arguments.forEach((name, value) -> values.put(name.substring("x-".length()), value));
-            return new PolicyDefinition(PolicyDefinition.Kind.POLICY, "p", "^q", "queues", 0, values);
+            arguments.forEach((key, value) -> values.put(key.substring("x-".length()), value));
+            return new PolicyDefinition(PolicyDefinition.Kind.POLICY, name, pattern, "queues", 0, values);
         }
 
         private static String definitions(String queue, Map<String, Object> arguments) {

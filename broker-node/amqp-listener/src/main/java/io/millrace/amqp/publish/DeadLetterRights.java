@@ -9,6 +9,7 @@ import io.millrace.broker.access.RouteAuthors.Origin;
 import io.millrace.broker.access.RouteAuthors.Route;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.login.QueueStorage;
+import io.millrace.broker.metadata.image.DeadLetterRoute;
 import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.policy.PolicyKey;
 import java.time.Duration;
@@ -65,10 +66,16 @@ final class DeadLetterRights {
                         source.entry().sourceName(),
                         source.topic().queueConfig().declarer(),
                         isOfPolicy ? Origin.POLICY : Origin.ARGUMENTS,
+                        hasKey(source),
                         policy.isFromPolicy(PolicyKey.DEAD_LETTER_ROUTING_KEY),
                         target.queue().name(),
                         topic))
                 .allMatch(route -> current().isAllowed().asMap().computeIfAbsent(route, this::decide));
+    }
+
+    private static boolean hasKey(AmqpQueue source) {
+        DeadLetterRoute route = DeadLetterRoute.of(source.topic(), source.entry());
+        return route != null && route.key() != null;
     }
 
     @SuppressWarnings("ReferenceEquality") // Equals would compare all rules, for each message.
@@ -86,8 +93,10 @@ final class DeadLetterRights {
         Optional<String> refused = logins.refusedAuthor(route);
         if (refused.isPresent() && logged.asMap().putIfAbsent(route, true) == null) {
             LOG.warn(
-                    "Dead letters stay in queue {} instead of moving to queue {}: {} created that route or could have,"
-                            + " and may not write to topic {}. Allow that, or route the letters through a named exchange.",
+                    "Cannot move dead letters from queue {} to queue {}, because {} may not write to its topic {}. The"
+                            + " author of the route needs that permission; if the author is unknown, so does every"
+                            + " user who is allowed to create the route. The letters stay in their queue. Grant the"
+                            + " permission, or use a named dead-letter exchange.",
                     route.namespace().qualify(route.source()),
                     route.target(),
                     refused.get(),

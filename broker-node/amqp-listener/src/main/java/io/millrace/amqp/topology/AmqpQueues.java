@@ -9,6 +9,8 @@ import io.millrace.amqp.queue.Vhosts;
 import io.millrace.amqp.wire.AmqpException;
 import io.millrace.amqp.wire.ReplyCode;
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.RouteAuthors;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.core.Core;
@@ -17,6 +19,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.policy.PolicyKey;
 import io.millrace.broker.metadata.policy.PolicySet;
 import io.millrace.broker.metadata.policy.PolicyTarget;
@@ -31,6 +34,7 @@ import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -136,20 +140,46 @@ public final class AmqpQueues {
         CompletableFuture<Figures> again = run(() -> exclusive.isAbandoned(known))
                 .thenCompose(
                         isAbandoned -> isAbandoned ? topics.delete(known) : CompletableFuture.completedFuture(false))
-                .thenCompose(any -> run(() -> again(name, declaration, connection)));
+                .thenCompose(any -> run(() -> again(wanted.declarer(), name, declaration, connection)));
         // The queue is gone if it was abandoned, or if another broker has deleted it meanwhile.
         return again.handle((figures, failure) -> find(name) == null)
                 .thenCompose(isGone -> isGone ? fresh.get() : again);
     }
 
-    private Figures again(QualifiedName name, Declaration declaration, UUID connection) {
+    private Figures again(Caller declarer, QualifiedName name, Declaration declaration, UUID connection) {
         AmqpQueue known = get(name, connection);
         checkEquivalent(name, known.declared(), declaration);
         Figures figures = use(known);
         if (figures.consumers() == 0) {
             autoDeletes.renew(known);
         }
+        if (usesDefaultExchange(declaration)
+                && lacksDeclarer(known)
+                && declarer.may(Operation.READ, Resource.queue(name.name()))) {
+            changeLater(known, now -> storeDeclarer(now, declarer));
+        }
         return figures;
+    }
+
+    private static boolean usesDefaultExchange(Declaration declaration) {
+        return "".equals(declaration.config().argument(PolicyKey.DEAD_LETTER_EXCHANGE.argument()));
+    }
+
+    /** Earlier releases stored no declarer, and formats 1 cannot add one. */
+    private boolean lacksDeclarer(AmqpQueue queue) {
+        return queue.isDeclared()
+                && queue.topic().queueConfig().declarer().isEmpty()
+                && core.partitions().image().formats() >= Formats.SECOND;
+    }
+
+    /** Makes a user who has the rights to create a queue the author of its dead-letter route. Blocks. */
+    private void storeDeclarer(AmqpQueue queue, Caller declarer) {
+        if (lacksDeclarer(queue)) {
+            Map<String, String> added = Map.of(QueueConfig.DECLARER, RouteAuthors.declarer(declarer));
+            var unused = core.metadata()
+                    .topics()
+                    .alter(queue.topic().id(), new TopicChanges.Settings(Map.of(), Set.of(), added, Set.of()));
+        }
     }
 
     /** Checks that a queue can be created, and returns the declaration that it would have. */
@@ -188,7 +218,7 @@ public final class AmqpQueues {
         if (declaration.exclusive()) {
             stored.putAll(exclusive.claim(connection));
         }
-        if ("".equals(declaration.config().argument(PolicyKey.DEAD_LETTER_EXCHANGE.argument()))) {
+        if (usesDefaultExchange(declaration)) {
             stored.put(QueueConfig.DECLARER, RouteAuthors.declarer(declarer));
         }
         return topics.create(name, declaration, stored).handle((done, failure) -> {

@@ -3,6 +3,7 @@ package io.millrace.broker.access;
 import com.google.common.base.Splitter;
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.SetMultimap;
+import com.google.common.collect.Streams;
 import io.millrace.broker.access.Access.QueueSource;
 import io.millrace.broker.name.Namespace;
 import java.util.HashSet;
@@ -16,7 +17,8 @@ import java.util.stream.Stream;
 /**
  * Decides whether the author of a dead-letter route may write to the topic that the route leads to. The default exchange
  * finds a queue by its name, so the topic may differ from the one that was checked at the declaration. If the author is
- * not known, the route needs the rights of every user who could have created it. Pure.
+ * not known, the route needs the rights of every user who could have created it. A route without a routing key leads to
+ * any queue, so the creator of the target counts as an author too. Pure.
  */
 public final class RouteAuthors {
     private static final char SEPARATOR = '\n';
@@ -36,6 +38,7 @@ public final class RouteAuthors {
      * A route from one queue through the default exchange to another.
      *
      * @param declarer the result of {@link #declarer} for the source queue; empty if unknown
+     * @param hasKey the route has a routing key. Otherwise each letter names its target
      * @param hasPolicyKey a policy sets the routing key
      * @param topic the topic that the target queue exposes
      */
@@ -44,6 +47,7 @@ public final class RouteAuthors {
             String source,
             String declarer,
             Origin origin,
+            boolean hasKey,
             boolean hasPolicyKey,
             String target,
             QueueSource topic) {}
@@ -72,7 +76,8 @@ public final class RouteAuthors {
         Stream<Principal> ofArguments = route.origin() == Origin.ARGUMENTS ? declarers() : Stream.of();
         Stream<Principal> ofPolicy =
                 route.origin() == Origin.POLICY || route.hasPolicyKey() ? all(this::maySetPolicy) : Stream.of();
-        return Stream.concat(ofArguments, ofPolicy)
+        Stream<Principal> ofTarget = route.hasKey() ? Stream.of() : creators();
+        return Streams.concat(ofArguments, ofPolicy, ofTarget)
                 .filter(author -> !rights(author).mayWriteThrough(Resource.queue(route.target()), route.topic()))
                 .findFirst()
                 .map(author -> String.join(
@@ -101,6 +106,13 @@ public final class RouteAuthors {
                 : Principal.of(user, parts.get(1), new Credential.Checked("", parts.get(2)));
         boolean areRolesKnown = user != null && user.method() != User.Method.OIDC;
         return areRolesKnown ? Stream.of(known) : Stream.concat(Stream.of(known), all(this::mayDeclare));
+    }
+
+    /** Returns the users who could have created the target queue on its topic. */
+    private Stream<Principal> creators() {
+        Resource topic = Resource.topic(route.topic().topic());
+        return all(user -> may(user, Operation.CREATE, Resource.queue(route.target())))
+                .filter(user -> rights(user).decide(Operation.READ, topic).isAllowed());
     }
 
     private boolean mayDeclare(Principal user) {

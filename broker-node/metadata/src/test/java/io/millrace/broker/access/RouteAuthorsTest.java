@@ -35,6 +35,11 @@ final class RouteAuthorsTest {
             policy   | +user:ann all queue app*, -user:ann write topic pay                          | ''
             keyed    | +user:ann all queue *, -user:ann write topic pay                             | ''
             keyed    | +user:ann all queue *, +user:ann all topic *, -user:ann write topic pay      | user:ann
+            root     | +user:ann all queue app*, +user:ann read topic pay                           | ''
+            keyless  | +user:ann all queue app-d*, +user:ann read topic pay                         | user:ann
+            keyless  | +user:ann all queue app-d*, +user:ann all topic pay                          | ''
+            keyless  | +user:ann all queue app-j*, +user:ann read topic pay                         | ''
+            keyless  | +user:ann all queue app*, -user:ann all topic pay                            | ''
             """)
     void aRouteNeedsTheRightsOfEveryPossibleAuthor(String author, String rules, String refused) {
         AccessImage image = new AccessImage(
@@ -53,8 +58,13 @@ final class RouteAuthorsTest {
         Route route = new Route(
                 Namespace.DEFAULT,
                 "app-jobs",
-                Set.of("ann", "deleted").contains(author) ? RouteAuthors.declarer(declarer) : "",
+                switch (author) {
+                    case "ann", "deleted" -> RouteAuthors.declarer(declarer);
+                    case "root", "keyless" -> RouteAuthors.declarer(Caller.BROKER);
+                    default -> "";
+                },
                 Set.of("policy", "keyed").contains(author) ? Origin.POLICY : Origin.ARGUMENTS,
+                !author.equals("keyless"),
                 author.equals("keyed"),
                 "app-dead",
                 new Access.QueueSource("pay", ""));

@@ -5,6 +5,7 @@ import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.DeadLetterRoute;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
@@ -104,7 +105,20 @@ public record QueueAdmin(
         Change change = caller.change(Operation.CREATE, Resource.queue(name));
         caller.requireTopic(Operation.READ, topicName);
         requireTarget(caller, settings);
+        requireWriteIfRouted(caller, name, Resource.topic(topicName));
         return change.with("topic " + topicName + ", " + settings);
+    }
+
+    /** The creator of a queue chooses the topic that receives the dead letters of the existing routes to its name. */
+    private void requireWriteIfRouted(Caller caller, String name, Resource topic) {
+        if (!caller.may(Operation.WRITE, topic) && DeadLetterRoute.isTarget(partitions.image(), caller.qualify(name))) {
+            caller.reportRefusal(Operation.WRITE, topic);
+            throw Faults.failed(
+                    ErrorCode.NOT_AUTHORIZED,
+                    topic.path(),
+                    "Cannot create queue " + name + ": dead letters are routed to that name, so it requires the WRITE"
+                            + " permission on " + topic + ". Choose another name, or request that permission.");
+        }
     }
 
     /** Creates a queue whose {@link #creation} is allowed. */
