@@ -109,6 +109,10 @@ class DefinitionsCommandsTest {
         }
         run(millrace, 0, json.replace("KEY", "key-of-a-plugin"), "");
         assertThat(export(millrace)).contains("98765");
+
+        // The stored policy does not change, so the import loses nothing.
+        assertThat(run(millrace, 0, json.replace("KEY", "dead_letter_exchange"), ""))
+                .contains("warning");
     }
 
     @Test
@@ -119,6 +123,14 @@ class DefinitionsCommandsTest {
                         .replace("NAME", millrace.name("policy"));
         run(millrace, 5, json.replace("'KEY':'VALUE'", "'max-length':87654"), "");
         assertThat(export(millrace)).contains("-kept").doesNotContain("87654");
-        run(millrace, 0, json.replace("'KEY':'VALUE'", "'overflow':'reject-publish'"), "");
+        for (String harmless : List.of(
+                "'overflow':'reject-publish'",
+                "'overflow':'reject-publish','max-length':5",
+                "'expires':9000000",
+                "'delivery-limit':-1",
+                "'message-ttl':5,'dead-letter-exchange':'failed','over_flow':'reject-publish','alternate_exchange':'a'")) {
+            assertThat(run(millrace, 0, json.replace("'KEY':'VALUE'", harmless), ""))
+                    .contains("warning");
+        }
     }
 }

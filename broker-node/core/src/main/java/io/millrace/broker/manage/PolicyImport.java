@@ -78,15 +78,15 @@ final class PolicyImport {
         }
     }
 
-    /** A policy without its dead-letter exchange, for example, would drop the messages that it was meant to keep. */
+    /**
+     * A policy without its dead-letter exchange, for example, would drop the messages that it was meant to keep. If it is
+     * stored like that already, a refusal would save none.
+     */
     private boolean refusesMisspelling(Item<PolicyDefinition> item) {
-        Collection<String> keys = item.value().definition().keySet();
-        if (keys.stream().noneMatch(PolicyKey::removesMessages)) {
-            return false;
-        }
-        for (String key : keys) {
-            Optional<PolicyKey> meant = PolicyKey.safeguardMeantBy(key);
-            if (meant.isPresent()) {
+        Map<String, @Nullable Object> definition = item.value().definition();
+        for (String key : definition.keySet()) {
+            Optional<PolicyKey> meant = PolicyKey.safeguardMeantBy(key, definition);
+            if (meant.isPresent() && !isStored(item)) {
                 report(
                         item,
                         Severity.FAILED,
@@ -97,6 +97,16 @@ final class PolicyImport {
             }
         }
         return false;
+    }
+
+    private boolean isStored(Item<PolicyDefinition> item) {
+        return !mergesVhosts
+                && admin.get(
+                                target.caller.in(target.namespace(item)),
+                                item.value().kind(),
+                                item.name())
+                        .filter(definitions(List.of(item))::contains)
+                        .isPresent();
     }
 
     private Namespace vhost(Item<?> item) {

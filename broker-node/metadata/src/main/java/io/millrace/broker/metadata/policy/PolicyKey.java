@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -80,22 +81,32 @@ public enum PolicyKey {
         return find(key).isPresent() || WITHOUT_EFFECT.contains(key);
     }
 
-    /**
-     * Returns the key that an unknown one is a misspelling of, if that key keeps messages from being dropped. Without it,
-     * the rest of a policy would lose messages.
-     */
-    public static Optional<PolicyKey> safeguardMeantBy(String unknown) {
+    /** Returns the key that an unknown one is a misspelling of, if the rest of the policy discards messages without it. */
+    public static Optional<PolicyKey> safeguardMeantBy(String unknown, Map<String, @Nullable Object> definition) {
         String letters = letters(unknown.replaceFirst("^[xX][-_]", ""));
         return isAccepted(unknown)
                 ? Optional.empty()
                 : Stream.of(values())
-                        .filter(key -> !key.isLimit() && differsSlightly(letters, letters(key.text)))
+                        .filter(key ->
+                                key.isMissingSafeguard(definition) && differsSlightly(letters, letters(key.text)))
                         .findFirst();
     }
 
-    /** Whether a policy with this key removes messages. */
-    public static boolean removesMessages(String key) {
-        return find(key).filter(PolicyKey::isLimit).isPresent();
+    /** Whether the limits of a policy discard messages that this key would keep. */
+    private boolean isMissingSafeguard(Map<String, @Nullable Object> definition) {
+        boolean dropsSurplus = (MAX_LENGTH.isLimitIn(definition) || MAX_LENGTH_BYTES.isLimitIn(definition))
+                && Objects.equals(definition.getOrDefault(OVERFLOW.text, "drop-head"), "drop-head");
+        boolean wouldKeep = switch (this) {
+            case OVERFLOW -> dropsSurplus && !definition.containsKey(DEAD_LETTER_EXCHANGE.text);
+            case DEAD_LETTER_EXCHANGE, DEAD_LETTER_ROUTING_KEY, DEAD_LETTER_STRATEGY ->
+                dropsSurplus || MESSAGE_TTL.isLimitIn(definition) || DELIVERY_LIMIT.isLimitIn(definition);
+            default -> false;
+        };
+        return wouldKeep && !definition.containsKey(text);
+    }
+
+    private boolean isLimitIn(Map<String, @Nullable Object> definition) {
+        return definition.get(text) instanceof Number limit && limit.longValue() >= 0;
     }
 
     private static String letters(String key) {
