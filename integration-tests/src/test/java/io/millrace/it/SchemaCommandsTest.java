@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -253,6 +254,23 @@ final class SchemaCommandsTest {
         assertThat(firstIdOfNewRegistry()).isOne();
 
         send(2, new byte[1], new byte[] {0, 0, 0, 0, 1, 0, 0});
+        assertThat(firstIdOfNewRegistry()).isGreaterThan(100_000);
+    }
+
+    @Test
+    void aNewRegistryFindsIdsInTheMiddleOfALargePartition() {
+        byte[] plain = new byte[10_000];
+        new Random(1).nextBytes(plain);
+        plain[0] = 'x';
+        try (MillraceClient client = Millrace.connect("127.0.0.1:" + broker.port("grpc"));
+                Producer producer = client.newProducer()) {
+            for (byte[] value : List.of(plain, new byte[] {0, 0, 0, 0, 1, 0, 0}, plain)) {
+                IntStream.range(0, 400)
+                        .mapToObj(any -> producer.send(ProducerRecord.of("orders", value)))
+                        .toList()
+                        .forEach(CompletableFuture::join);
+            }
+        }
         assertThat(firstIdOfNewRegistry()).isGreaterThan(100_000);
     }
 

@@ -22,7 +22,6 @@ import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.record.BatchReader;
 import io.millrace.record.Batches;
 import io.millrace.record.DecodeLimits;
-import io.millrace.record.SchemaIds;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.extent.BlockPendingException;
@@ -35,13 +34,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Checks whether the records of a namespace begin with schema IDs, as they do if it had another registry. It reads
- * small partitions completely, and the first and last records of larger ones. Thread safe.
+ * small partitions completely, and samples of larger ones. Thread safe.
  */
 record RecordedIds(Partitions partitions, Router router) {
     private static final Logger LOG = LoggerFactory.getLogger(RecordedIds.class);
@@ -55,8 +53,8 @@ record RecordedIds(Partitions partitions, Router router) {
     /** The last records are read from this many offsets before the end. */
     private static final int LAST_OFFSETS = 100;
 
-    /** A registry that starts at 1 is far from higher IDs, and other binary data often looks as if it had one. */
-    private static final int MAX_ID = 100_000;
+    /** Between its first and last records, a partition gets one sample for each this many bytes of its share. */
+    private static final int SAMPLE_BYTES = 128 << 10;
 
     /** Blocks, and returns true also if a partition cannot be read in time. */
     boolean mayExistIn(Namespace namespace) {
@@ -123,41 +121,40 @@ record RecordedIds(Partitions partitions, Router router) {
         Partitions.Place place = partitions.place(id);
         PartitionStatus status = place.status();
         long last = Math.max(status.logStart(), status.logEnd() - LAST_OFFSETS);
-        if (last < status.logEnd() && hasId(place, last, pageBytes)) {
-            return true;
+        IdSample sample = new IdSample();
+        if (last < status.logEnd()) {
+            read(place, last, pageBytes, sample);
         }
+        // The oldest records come last, because they may be in the object store.
+        long samples = Math.min(last - status.logStart(), 1 + pageBytes / SAMPLE_BYTES);
         try {
-            return status.logStart() < last && hasId(place, status.logStart(), pageBytes);
+            for (long i = samples - 1; i >= 0 && !sample.isCertain(); i--) {
+                long offset = status.logStart() + (last - status.logStart()) * i / samples;
+                read(place, offset, i == 0 ? pageBytes : SAMPLE_BYTES, sample);
+            }
         } catch (FaultException e) {
             if (BlockPendingException.of(e) == null) {
                 throw e;
             }
-            return false; // The first records are in the object store, so the last ones decide.
         }
+        return sample.hasIds();
     }
 
-    private static boolean hasId(Partitions.Place place, long offset, int pageBytes) {
+    private static void read(Partitions.Place place, long offset, int maxBytes, IdSample sample) {
         ByteBuffer batches = ByteBuffer.wrap(ByteString.copyFrom(place.shard()
-                        .read(place.id(), offset, pageBytes, Isolation.UNCOMMITTED)
+                        .read(place.id(), offset, maxBytes, Isolation.UNCOMMITTED)
                         .batches())
                 .toByteArray());
         try (BatchReader records = new BatchReader(DecodeLimits.DEFAULT)) {
             for (Batches.Batch batch : new Batches(batches)) {
                 boolean isControl = records.open(batches, batch.position()).isControl();
                 while (!isControl && records.next()) {
-                    // A key of eight bytes is usually an integer.
-                    byte[] key = records.key();
-                    if (hasId(records.value()) || (key != null && key.length != Long.BYTES && hasId(key))) {
-                        return true;
+                    sample.add(records.key(), records.value());
+                    if (sample.isCertain()) {
+                        return;
                     }
                 }
             }
         }
-        return false;
-    }
-
-    private static boolean hasId(byte @Nullable [] data) {
-        int id = data == null ? 0 : SchemaIds.of(data);
-        return id > 0 && id <= MAX_ID;
     }
 }
