@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
 record TimeValue(Kind kind, BigDecimal amount) {
     private static final Pattern TIMESTAMP = Pattern.compile(
             "(\\d{4}-\\d\\d-\\d\\d)[Tt ](\\d\\d:\\d\\d(?::\\d\\d(?:[.,]\\d{1,9})?)?) ?(?:[Zz]|UTC|([-+]\\d\\d(?::?\\d\\d)?))?(?:\\[[-+\\w/]{1,40}])?");
+
+    /** The basic format of ISO 8601 has no separators, as in {@code 20240501T100000Z}. */
+    private static final Pattern BASIC = Pattern.compile("^(\\d{4})(\\d\\d)(\\d\\d)[Tt](\\d\\d)(\\d\\d)(\\d\\d)");
+
     private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
     private static final Pattern TIME_OF_DAY = Pattern.compile("\\d\\d:\\d\\d(?::\\d\\d(?:\\.\\d{1,9})?)?");
 
@@ -38,6 +42,11 @@ record TimeValue(Kind kind, BigDecimal amount) {
 
     /** Reads ISO 8601, in which a timestamp without an offset is in UTC. Returns null for any other text. */
     static @Nullable TimeValue parse(String text) {
+        boolean mayBeBasic = text.length() > 8 && Character.toUpperCase(text.charAt(8)) == 'T';
+        return parseExtended(mayBeBasic ? BASIC.matcher(text).replaceFirst("$1-$2-$3T$4:$5:$6") : text);
+    }
+
+    private static @Nullable TimeValue parseExtended(String text) {
         if (text.length() < 5 || (text.charAt(4) != '-' && text.charAt(2) != ':')) {
             return null;
         }
