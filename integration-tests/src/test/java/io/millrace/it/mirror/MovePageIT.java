@@ -9,15 +9,18 @@ import io.millrace.it.load.Meanwhile;
 import io.millrace.it.load.Program;
 import io.millrace.testing.ApacheKafka;
 import io.millrace.testing.Nightly;
+import io.millrace.testing.Prerequisites;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
@@ -108,6 +111,56 @@ final class MovePageIT {
             assertThat(migration.mirrors().list()).isEmpty();
 
             returnWithMirrorMaker(migration);
+        }
+    }
+
+    @Test
+    void theWayBackKeepsRecordsThatKafkaWouldDeleteOrRefuse() throws IOException {
+        Prerequisites.require(Files.isExecutable(Path.of("/usr/bin/kcat")), "kcat");
+        try (Migration migration = new Migration(
+                        directory,
+                        1,
+                        kafka -> kafka.with("log.initial.task.delay.ms=0", "log.retention.check.interval.ms=200"))
+                .startBrokers()) {
+            KafkaClients kafka = migration.source;
+            KafkaClients millrace = migration.target();
+            millrace.createTopic("defaults", 1, "segment.bytes=1024", "max.compaction.lag.ms=0");
+            millrace.createTopic("orders", 1, "cleanup.policy=compact,delete", "retention.ms=86400000");
+            long now = System.currentTimeMillis();
+            long old = now - Duration.ofDays(30).toMillis();
+            byte[] noise = new byte[2_000_000];
+            new Random(1).nextBytes(noise);
+            List<String> large = List.of(Base64.getEncoder().encodeToString(noise), "0123456789".repeat(600_000));
+            millrace.write(100, i -> new ProducerRecord<>("defaults", 0, old + i, "key", "old " + i));
+            millrace.write(100, i -> new ProducerRecord<>("orders", 0, old + i, null, "without a key " + i));
+            millrace.createTopic("large", 1);
+            millrace.write(
+                    large.size(),
+                    i -> new ProducerRecord<>(
+                            "large", 0, now + Duration.ofDays(1).toMillis(), "key", large.get(i)),
+                    "max.request.size=10000000",
+                    "compression.type=snappy");
+            migration.millrace("topic", "alter", "defaults", "--set", "schema.validation=id");
+            run(migration, WAY_BACK, 1);
+
+            List<String> topics = List.of("defaults", "orders", "large");
+            try (Program mirrorMaker = startMirrorMaker(migration)) {
+                topics.forEach(topic -> awaitEqualValues(migration, mirrorMaker, topic));
+            }
+            // The second deletion shows that Kafka has completed a check of all topics.
+            kafka.createTopic("control", 1);
+            for (long end = 1; end <= 2; end++) {
+                kafka.write(1, i -> new ProducerRecord<>("control", 0, old, "key", "old"));
+                eventually("Kafka's retention").until(() -> kafka.starts("control"), List.of(end)::equals);
+            }
+            for (String topic : topics) {
+                List<String> sums = addresses(migration, blocks(WAY_BACK).get(4))
+                        .replace("orders", topic)
+                        .lines()
+                        .map(line -> Migration.finish(migration.startProgram(List.of("sh", "-c", line))))
+                        .toList();
+                assertThat(sums.get(1)).as(topic).matches("\\d+ \\d{4,}\n").isEqualTo(sums.get(0));
+            }
         }
     }
 
