@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
-import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.ClaimPart;
@@ -16,8 +15,6 @@ import io.millrace.v1.ErrorCode;
 import io.millrace.v1.ErrorDetail;
 import io.millrace.v1.StartPoint;
 import java.nio.file.Path;
-import java.time.Duration;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -80,10 +77,7 @@ class FullClusterTest {
         var unused = broker.groups()
                 .deleteGroup(
                         DeleteGroupRequest.newBuilder().setGroup("readers-1").build());
-        // The limit reuses its count of the groups for a second.
-        Awaitility.await()
-                .atMost(Duration.ofSeconds(30))
-                .ignoreExceptionsMatching(Failures.retriableOr(io.millrace.error.ErrorCode.INVALID_REQUEST))
-                .untilAsserted(() -> claim("readers-3"));
+        claim("readers-3");
+        assertThat(refusal(() -> claim("readers-4")).getMessage()).contains("limits.groups");
     }
 }

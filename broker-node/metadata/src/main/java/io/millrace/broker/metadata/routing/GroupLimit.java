@@ -28,19 +28,21 @@ import java.util.function.Predicate;
  * long name counts as several groups, so the limit also bounds the memory of a list of all groups. Thread safe.
  */
 public final class GroupLimit {
-    /**
-     * How long a count is reused. A count reads all groups of the shard. Groups that were deleted since are detected by
-     * the next count.
-     */
+    /** How long a count can refuse a group, unless a group is deleted. A count reads all groups of the shard. */
     private static final long COUNT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final int most;
     private final LongSupplier nanos;
     private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
+    private final Map<Integer, Long> deletions = new ConcurrentHashMap<>();
     private volatile Predicate<Shard> reclaim = home -> false;
 
-    /** The groups of a shard at a time, including those that were admitted since. */
-    private record Count(Multiset<Namespace> groups, long atNanos) {}
+    /**
+     * The groups of a shard at a time, including those that were admitted since.
+     *
+     * @param deletions the number of deletions in the shard before the groups were read
+     */
+    private record Count(Multiset<Namespace> groups, long atNanos, long deletions) {}
 
     /** @param most maximum number of groups in the cluster */
     GroupLimit(int most, LongSupplier nanos) {
@@ -51,6 +53,11 @@ public final class GroupLimit {
     /** @param deleteUnused deletes unused groups of a shard that is at its limit, and returns whether it found any */
     public void reclaimBy(Predicate<Shard> deleteUnused) {
         reclaim = deleteUnused;
+    }
+
+    /** Records that a shard has deleted a group, so that its groups are counted again before one is refused. */
+    void deleted(int shard) {
+        deletions.merge(shard, 1L, Long::sum);
     }
 
     /**
@@ -79,14 +86,15 @@ public final class GroupLimit {
             groups.add(namespace, weight(name));
         };
         while (true) {
-            Count known = counts.computeIfAbsent(shard, any -> count(home));
+            Count known = counts.computeIfAbsent(shard, any -> count(shard, home));
             try {
                 synchronized (known) {
                     admission.accept(known.groups());
                 }
                 return;
             } catch (FaultException e) {
-                boolean isRecent = nanos.getAsLong() - known.atNanos() < COUNT_NANOS;
+                boolean isRecent = nanos.getAsLong() - known.atNanos() < COUNT_NANOS
+                        && known.deletions() == deletions.getOrDefault(shard, 0L);
                 if (isRecent && (weight(name) > ofShard || !reclaim.test(home))) {
                     throw e;
                 }
@@ -104,12 +112,13 @@ public final class GroupLimit {
                 new Fault.LimitHit("limits.groups", most, most));
     }
 
-    private Count count(Shard home) {
+    private Count count(int shard, Shard home) {
+        long earlierDeletions = deletions.getOrDefault(shard, 0L);
         Multiset<Namespace> groups = HashMultiset.create();
         home.groups()
                 .all()
                 .forEach(group -> groups.add(QualifiedName.ofKey(group.name()).namespace(), weight(group.name())));
-        return new Count(groups, nanos.getAsLong());
+        return new Count(groups, nanos.getAsLong(), earlierDeletions);
     }
 
     private static int weight(String name) {

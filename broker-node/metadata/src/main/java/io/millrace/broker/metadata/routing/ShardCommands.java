@@ -146,7 +146,13 @@ public final class ShardCommands {
             groupLimit.take(led.id(), led, create.name(), partitions.image());
         }
         return scope.resumeByDeadline(led.execute(command, scope.deadlineNanos()), resource)
-                .thenApply(outcome -> outcome.orThrow(resource));
+                .thenApply(outcome -> {
+                    R result = outcome.orThrow(resource);
+                    if (result instanceof ShardCommand.GroupDropped dropped && dropped.existed()) {
+                        groupLimit.deleted(led.id());
+                    }
+                    return result;
+                });
     }
 
     /** Whether a command applies to whichever partitions its shard has, and would miss one that has moved. */
