@@ -6,6 +6,7 @@ import io.grpc.ClientCall;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
+import io.millrace.broker.config.ThisJvm;
 import io.millrace.broker.forward.UnaryCall;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.BeginCheckpointRequest;
@@ -39,9 +40,6 @@ import org.slf4j.LoggerFactory;
 public record RemoteCheckpoint(int broker, int shard, Calls calls, ByteString id, CheckpointManifest manifest)
         implements CheckpointSource, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteCheckpoint.class);
-
-    /** The responses in flight have this fraction of the heap. A broker copies one shard at a time. */
-    private static final int HEAP_PART = 32;
 
     /** Limits what a copy takes from the memory of its source. */
     private static final int MAX_WINDOW = 4;
@@ -114,7 +112,7 @@ public record RemoteCheckpoint(int broker, int shard, Calls calls, ByteString id
 
     @Override
     public int window() {
-        long chunks = Runtime.getRuntime().maxMemory() / HEAP_PART / CheckpointFile.CHUNK_BYTES;
+        long chunks = ThisJvm.memory().shardCopyBytes() / CheckpointFile.CHUNK_BYTES;
         return (int) Math.max(1, Math.min(MAX_WINDOW, chunks));
     }
 

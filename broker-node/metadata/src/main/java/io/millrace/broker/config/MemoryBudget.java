@@ -107,6 +107,11 @@ public record MemoryBudget(long heapBytes, long bytesInFlight) {
         return heapBytes / 16;
     }
 
+    /** Returns the limit of the responses in flight while a shard is copied. A broker copies one shard at a time. */
+    public long shardCopyBytes() {
+        return heapBytes / 32;
+    }
+
     /** Returns the maximum size of a single block or response that exists in several copies while it is converted. */
     public long largestBlockBytes() {
         return heapBytes / 8;
