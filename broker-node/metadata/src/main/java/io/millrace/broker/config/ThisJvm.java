@@ -3,10 +3,6 @@ package io.millrace.broker.config;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
-import java.lang.management.MemoryPoolMXBean;
-import java.lang.management.MemoryType;
-import java.util.List;
-import java.util.function.DoubleSupplier;
 
 /** Reads the resources and options of the running JVM, which knows the limits of its container. Thread safe. */
 public final class ThisJvm {
@@ -30,15 +26,6 @@ public final class ThisJvm {
     /** Returns the budget of the whole process, for limits that do not depend on a broker's settings. */
     public static MemoryBudget memory() {
         return MemoryBudget.ofHeap(Runtime.getRuntime().maxMemory());
-    }
-
-    /** Returns a gauge of the fraction of the heap that the old generation occupies. Only that pool supports thresholds. */
-    public static DoubleSupplier oldGenerationUsage() {
-        List<MemoryPoolMXBean> old = ManagementFactory.getMemoryPoolMXBeans().stream()
-                .filter(pool -> pool.getType() == MemoryType.HEAP && pool.isUsageThresholdSupported())
-                .toList();
-        double heapBytes = (double) memory().heapBytes();
-        return () -> old.stream().mapToLong(pool -> pool.getUsage().getUsed()).sum() / heapBytes;
     }
 
     /** Returns the CPU time of this process, or -1 if it is unknown. */

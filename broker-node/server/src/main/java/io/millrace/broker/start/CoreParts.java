@@ -2,6 +2,7 @@ package io.millrace.broker.start;
 
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.HeapPressure;
+import io.millrace.broker.admission.OldGeneration;
 import io.millrace.broker.clean.BackupErasures;
 import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.clean.OwnErasures;
@@ -72,7 +73,6 @@ import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -367,8 +367,8 @@ public record CoreParts(
                         () -> pressure.isHigh() ? 1 : 0);
         // An embedded broker that was sized for a part of the heap leaves the collections to its program.
         if (budget.heapBytes() == ThisJvm.memory().heapBytes()) {
-            DoubleSupplier usage = ThisJvm.oldGenerationUsage();
-            tasks.every("heap-pressure", Admission.TICK, () -> pressure.check(usage, System::gc));
+            OldGeneration old = OldGeneration.ofThisJvm();
+            tasks.every("heap-pressure", Admission.TICK, () -> pressure.check(old));
         }
         return admission;
     }
