@@ -4,7 +4,7 @@ import static io.millrace.it.PikaPrograms.IN_HAND;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.millrace.client.MillraceException;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.TopicDescription;
 import io.millrace.it.PikaPrograms.Address;
 import io.millrace.it.cluster.ForkedCluster;
@@ -154,7 +154,7 @@ final class AmqpFailoverIT {
         // The responding broker may not be the one at which the queue was declared.
         String topic = await("the topic of " + queue)
                 .atMost(1, TimeUnit.MINUTES)
-                .ignoreExceptionsInstanceOf(MillraceException.class)
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .until(
                         () -> cluster.admin().listTopics().stream()
                                 .map(TopicDescription::name)

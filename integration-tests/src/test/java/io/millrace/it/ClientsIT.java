@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
@@ -113,7 +113,7 @@ final class ClientsIT {
     private static void awaitDone(MillraceClient client, long messages) {
         for (String queue : List.of("by-node", "by-python")) {
             await().atMost(120, TimeUnit.SECONDS)
-                    .ignoreExceptionsInstanceOf(MillraceException.class)
+                    .ignoreExceptionsMatching(Failures::isRetriable)
                     .untilAsserted(() -> assertThat(client.queues().describe(queue).partitions().stream()
                                     .mapToLong(QueueDescription.Partition::acked)
                                     .sum())

@@ -3,6 +3,7 @@ package io.millrace.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.Consumer;
 import io.millrace.client.ConsumerRecord;
 import io.millrace.client.Millrace;
@@ -94,7 +95,7 @@ class RetentionIT {
         long[] start = new long[1];
         // A shard may be without a leader for a moment.
         await().atMost(Duration.ofSeconds(60))
-                .ignoreExceptionsInstanceOf(MillraceException.class)
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .until(() -> {
                     start[0] = start(cluster);
                     return start[0] > last;

@@ -3,10 +3,10 @@ package io.millrace.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
@@ -31,7 +31,7 @@ class SlowDiskIT {
     private static final int PARTITIONS = 6;
 
     private static ConditionFactory eventually() {
-        return await().atMost(RECOVERY).ignoreExceptionsInstanceOf(MillraceException.class);
+        return await().atMost(RECOVERY).ignoreExceptionsMatching(Failures::isRetriable);
     }
 
     private static List<Integer> leaders(ForkedCluster cluster) {

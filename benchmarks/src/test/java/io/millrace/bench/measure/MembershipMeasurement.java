@@ -2,8 +2,8 @@ package io.millrace.bench.measure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.ClusterDescription;
-import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
 import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.ForkedCluster;
@@ -89,7 +89,7 @@ class MembershipMeasurement {
         Awaitility.await(what)
                 .atMost(MOVED)
                 .pollInterval(Duration.ofMillis(200))
-                .ignoreExceptionsInstanceOf(MillraceException.class)
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .untilAsserted(() -> {
                     ClusterDescription seen = cluster.admin().describeCluster();
                     assertThat(seen.moves()).isEmpty();

@@ -8,7 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.math.Quantiles;
-import io.millrace.client.MillraceException;
+import io.millrace.broker.fixture.Failures;
+import io.millrace.error.ErrorCode;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ProcessCost;
 import io.millrace.it.load.Meanwhile;
@@ -177,13 +178,13 @@ final class MirrorMeasurement {
     private static Copy measure(String topic, List<Long> pids) {
         List<Long> kafka = List.of(migration.kafka.pid(1));
         long first = eventually("the first records of " + topic)
-                .ignoreExceptionsInstanceOf(MillraceException.class)
+                .ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.UNKNOWN_TOPIC))
                 .until(() -> migration.copied(topic), copied -> copied > 0);
         long begin = System.nanoTime();
         long cpu = ProcessCost.cpuNanos(pids);
         long sourceCpu = ProcessCost.cpuNanos(kafka);
         eventually("all records of " + topic)
-                .ignoreExceptionsInstanceOf(MillraceException.class)
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .until(() -> migration.copied(topic) >= RECORDS);
         // Nanoseconds for each byte are seconds for each GB.
         double bytes = (double) (RECORDS - first) * VALUE_BYTES;

@@ -73,7 +73,7 @@ final class GrowthIT {
                 Awaitility.await("partitions move")
                         .atMost(LONG)
                         .pollInterval(Duration.ofSeconds(1))
-                        .ignoreExceptionsInstanceOf(MillraceException.class)
+                        .ignoreExceptionsMatching(Failures::isRetriable)
                         .until(() -> shardsOfLoad(brokers).size() > 1);
 
                 becomeFiveAndLoseTwo(cluster, load);

@@ -4,9 +4,10 @@ import static io.millrace.it.mirror.KafkaClients.get;
 import static io.millrace.it.mirror.Migration.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.GroupPosition;
-import io.millrace.client.MillraceException;
 import io.millrace.client.PartitionDescription;
+import io.millrace.error.ErrorCode;
 import io.millrace.it.cluster.ForkedCluster;
 import io.millrace.it.load.Meanwhile;
 import io.millrace.testing.Nightly;
@@ -153,7 +154,7 @@ final class MirrorCrashesIT {
     private void sample(ForkedCluster cluster, BooleanSupplier goesOn) {
         eventually("the end of the test")
                 .atMost(Duration.ofHours(1))
-                .ignoreExceptionsInstanceOf(MillraceException.class)
+                .ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.UNKNOWN_TOPIC, ErrorCode.UNKNOWN_GROUP))
                 .until(() -> {
                     for (GroupPosition one : cluster.admin().positions(NAME, NAME)) {
                         if (one.position() >= 0) {

@@ -4,10 +4,11 @@ import static io.millrace.it.mirror.KafkaClients.get;
 import static io.millrace.it.mirror.Migration.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.TestCertificates;
 import io.millrace.client.Access;
-import io.millrace.client.MillraceException;
 import io.millrace.client.PartitionDescription;
+import io.millrace.error.ErrorCode;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.it.cluster.ForkedBroker;
 import io.millrace.it.cluster.SecuredForkedBroker;
@@ -138,7 +139,7 @@ final class SecuredSourceIT {
     private static void assertCopies(KafkaClients source, SecuredForkedBroker broker, String topic) {
         source.write(topic, 0, 100);
         eventually("the copy of " + topic)
-                .ignoreExceptionsInstanceOf(MillraceException.class)
+                .ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.UNKNOWN_TOPIC))
                 .untilAsserted(() -> assertThat(
                                 broker.admin().admin().describeTopic(topic).partitions())
                         .map(PartitionDescription::logEnd)

@@ -5,9 +5,9 @@ import static io.millrace.it.reassign.MovingCluster.PATIENCE;
 import static io.millrace.it.reassign.MovingCluster.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.BalanceDescription;
 import io.millrace.client.ClusterDescription;
-import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
 import io.millrace.it.cluster.Breakpoint;
 import io.millrace.it.cluster.ForkedCluster;
@@ -232,7 +232,7 @@ class ReassignmentFaultsIT {
 
     private static <T> T retried(Callable<T> call) {
         return eventually("a response")
-                .ignoreExceptionsInstanceOf(MillraceException.class)
+                .ignoreExceptionsMatching(Failures::isRetriable)
                 .until(call, any -> true);
     }
 }

@@ -7,11 +7,13 @@ import static io.millrace.it.site.Site.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Sets;
+import io.millrace.broker.fixture.Failures;
 import io.millrace.client.MillraceException;
 import io.millrace.client.MirrorTopic;
 import io.millrace.client.MirrorTopic.State;
 import io.millrace.client.NewTopic;
 import io.millrace.client.QueueSettings;
+import io.millrace.error.ErrorCode;
 import io.millrace.testing.Nightly;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -162,7 +164,7 @@ class SiteCrashesIT {
 
     /** Waits until every partition of the mirror has a record that was written after this call. */
     private static void awaitProgress(Site from, Site to) {
-        var patient = await().ignoreExceptionsInstanceOf(MillraceException.class);
+        var patient = await().ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.UNKNOWN_TOPIC));
         List<Long> ends =
                 patient.until(() -> from.ends(TOPIC), all -> all.stream().allMatch(end -> end >= 0));
         patient.until(
