@@ -388,6 +388,30 @@ class ClusterTest {
     }
 
     @Test
+    void keepsTheLearntBrokersWhenOneHasNoMetadataYet() {
+        client.close();
+        client = Millrace.connect(broker(1).address());
+        ClusterView view = client.cluster();
+        assertThat(view.topic("t", LONG.toNanos()).leader(1)).isNotNull();
+
+        brokers.forEach(FakeBroker::forgetCluster);
+        int before = describeClusterCalls();
+        await().atMost(LONG).until(() -> {
+            view.refresh("t");
+            return describeClusterCalls() >= before + 3;
+        });
+
+        BrokerAddress first = BrokerAddress.parseList(broker(1).address()).get(0);
+        assertThat(view.brokerAfter(first)).isNotEqualTo(first);
+    }
+
+    private int describeClusterCalls() {
+        return brokers.stream()
+                .mapToInt(each -> each.describeClusterCalls.get())
+                .sum();
+    }
+
+    @Test
     void aClientThatOnlyAdministersLearnsTheBrokersToo() throws Exception {
         client.close();
         client = Millrace.connect(broker(1).address());

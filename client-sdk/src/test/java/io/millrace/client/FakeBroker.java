@@ -160,6 +160,7 @@ final class FakeBroker implements AutoCloseable {
     private volatile boolean keepNothing;
     private volatile boolean hints = true;
     private volatile boolean isCutOff;
+    private volatile boolean knowsCluster = true;
 
     private boolean frozen;
 
@@ -345,6 +346,11 @@ final class FakeBroker implements AutoCloseable {
     /** The network between it and the other brokers is cut, not that to clients: it knows of no leader, and serves nothing. */
     void cutOff() {
         isCutOff = true;
+    }
+
+    /** Describes no cluster from now on, as a broker does that has restarted and has yet to load the metadata. */
+    void forgetCluster() {
+        knowsCluster = false;
     }
 
     void reconnect() {
@@ -938,6 +944,9 @@ final class FakeBroker implements AutoCloseable {
             synchronized (lock) {
                 state.brokers.forEach(each -> response.addBrokers(
                         BrokerDescription.newBuilder().setId(each.id).setEndpoint(each.endpoint())));
+            }
+            if (!knowsCluster) {
+                response.clearClusterId().clearBrokers();
             }
             to.onNext(response.build());
             to.onCompleted();

@@ -354,6 +354,9 @@ public final class ClusterView {
         }
         DescribeClusterResponse cluster = rpc.call(
                 Unary.of(getDescribeClusterMethod()), DescribeClusterRequest.getDefaultInstance(), timeoutNanos);
+        if (cluster.getClusterId().isEmpty() && cluster.getBrokersCount() == 0) {
+            return; // The broker is starting, and has no metadata yet.
+        }
         Map<Integer, BrokerAddress> learnt = new HashMap<>();
         for (BrokerDescription each : cluster.getBrokersList()) {
             if (each.hasEndpoint() && !each.getEndpoint().getHost().isEmpty()) {
