@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * blocks.
  */
 public interface Reading {
+    /** The size of the fields of a result without its batches. */
+    int RESULT_BYTES = 64;
+
     /** The response header with the size of a Fetch stream's first response. Older brokers do not send it. */
     Metadata.Key<String> RESPONSE_BYTES = Metadata.Key.of("millrace-response-bytes", Metadata.ASCII_STRING_MARSHALLER);
 

@@ -27,9 +27,6 @@ import org.jspecify.annotations.Nullable;
  * first, and its call has a window for the whole response. That call requests only as much as the grant covers.
  */
 final class RemoteReading implements Reading {
-    /** The fields of a result without its batches. */
-    private static final int RESULT_BYTES = 64;
-
     private final int broker;
     private final FetchRequest request;
     private final PartRotation rotation;

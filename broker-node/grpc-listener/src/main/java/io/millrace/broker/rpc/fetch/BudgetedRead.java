@@ -27,9 +27,6 @@ final class BudgetedRead {
     /** A grant of this size is requested even for a smaller fetch, so that a first batch of a usual size fits at once. */
     private static final int USUAL_BATCH_BYTES = 5 << 18;
 
-    /** The fields of a result without its batches. */
-    private static final int RESULT_BYTES = 64;
-
     private final FetchRequest request;
     private final Readings readings;
     private final Admission admission;
@@ -82,7 +79,7 @@ final class BudgetedRead {
         this.admission = admission;
         this.caller = caller;
         this.reading = readings.of(this.request);
-        this.overheadBytes = RESULT_BYTES * (1 + request.getPartsCount());
+        this.overheadBytes = Reading.RESULT_BYTES * (1 + request.getPartsCount());
     }
 
     /** As {@link Reading#start}. */
@@ -127,7 +124,7 @@ final class BudgetedRead {
         var unused = admission.admit(
                 caller,
                 Lane.READ,
-                RESULT_BYTES,
+                Reading.RESULT_BYTES,
                 readings.readers(),
                 grant -> answer.complete(new Answer(FetchReply.of(FetchResponse.getDefaultInstance()), grant)));
         return answer;
