@@ -71,7 +71,8 @@ final class SimulatedBroker {
         cluster.queues()
                 .forEach(queue -> replicas.add(new SimulatedReplica(
                         simulation, queue.log(), id, indexes.apply(queue), ShardListener.NONE, this::checkReadGrant)));
-        Routes routes = Routes.inCluster(id, number -> shard(number).leadership(), leaders, cluster::image, () -> true);
+        Routes routes = Routes.inCluster(
+                id, number -> shard(number).leadership(), leaders, cluster::image, () -> true, () -> false);
         this.partitions = new Partitions(cluster::image, this::shard, routes);
         RecordLoader loader =
                 new RecordLoader(admission, read -> newThread(2_000 * MICROS).execute(read), Runnable::run);

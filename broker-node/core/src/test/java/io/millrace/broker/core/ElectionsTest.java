@@ -21,7 +21,7 @@ class ElectionsTest {
             new Partitions(
                     () -> ClusterImage.EMPTY,
                     shard -> null,
-                    Routes.inCluster(SELF, shard -> null, leaders, () -> ClusterImage.EMPTY, () -> true)),
+                    Routes.inCluster(SELF, shard -> null, leaders, () -> ClusterImage.EMPTY, () -> true, () -> false)),
             now::get);
 
     @Test

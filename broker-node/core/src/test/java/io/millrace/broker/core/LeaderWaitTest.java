@@ -24,7 +24,7 @@ final class LeaderWaitTest {
             new Partitions(
                     () -> ClusterImage.EMPTY,
                     shard -> null,
-                    Routes.inCluster(SELF, shard -> null, leaders, () -> ClusterImage.EMPTY, () -> true)),
+                    Routes.inCluster(SELF, shard -> null, leaders, () -> ClusterImage.EMPTY, () -> true, () -> false)),
             Runnable::run,
             FOR_EVER);
 

@@ -103,7 +103,8 @@ public final class ForwardingRig implements AutoCloseable {
         partitions = new Partitions(
                 () -> image,
                 shard -> null,
-                Routes.inCluster(1, shard -> shard == 1 ? LEADING : null, leaders, () -> image, () -> true));
+                Routes.inCluster(
+                        1, shard -> shard == 1 ? LEADING : null, leaders, () -> image, () -> true, () -> false));
         PeerTransport unused = Reflection.newProxy(PeerTransport.class, (proxy, method, arguments) -> {
             throw new AssertionError("Forwarded calls use the client ports");
         });

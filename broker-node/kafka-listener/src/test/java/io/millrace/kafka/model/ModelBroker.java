@@ -122,7 +122,8 @@ final class ModelBroker {
                         shard -> shard(shard).leadership(),
                         leaders,
                         view::image,
-                        () -> view.image().version() == cluster.image().version()));
+                        () -> view.image().version() == cluster.image().version(),
+                        () -> false));
         ShardCommands commands = new ShardCommands(partitions, 100, node.router(), node);
         Random random = new Random(id);
         Groups groupIds = new Groups(partitions, commands, random);

@@ -50,6 +50,9 @@ final class ClusterMember implements ClusterRole {
 
     private static final int PEER_THREADS = 16;
 
+    /** After this time a broker serves by its stored metadata, because the metadata may have lost its majority. */
+    private static final Duration METADATA_WAIT = Duration.ofSeconds(10);
+
     private final Host host;
     private final Membership membership;
     private final Fencing fencing;
@@ -59,6 +62,9 @@ final class ClusterMember implements ClusterRole {
 
     /** Set by {@link #activate}. Storage maintenance and the core run before that, and use it through this role. */
     private volatile @Nullable ActiveMember active;
+
+    private volatile long activatedNanos;
+    private volatile boolean hasBeenCurrent;
 
     private ClusterMember(Host host, Membership membership, Fencing fencing, OwnReplicas own, ReplicaCopies copies) {
         this.fencing = fencing;
@@ -133,7 +139,16 @@ final class ClusterMember implements ClusterRole {
     @Override
     public boolean isCurrent() {
         ActiveMember member = active;
-        return member != null && member.isCurrent();
+        boolean isCurrent = member != null && member.isCurrent();
+        if (isCurrent && !hasBeenCurrent) {
+            hasBeenCurrent = true;
+        }
+        return isCurrent;
+    }
+
+    private boolean isStarting() {
+        return !hasBeenCurrent
+                && (active == null || host.nanos().getAsLong() - activatedNanos < METADATA_WAIT.toNanos());
     }
 
     @Override
@@ -166,7 +181,12 @@ final class ClusterMember implements ClusterRole {
     @Override
     public Routes routes() {
         return Routes.inCluster(
-                host.brokerId(), own::leadership, membership.leaders(), host.view()::image, this::isCurrent);
+                host.brokerId(),
+                own::leadership,
+                membership.leaders(),
+                host.view()::image,
+                this::isCurrent,
+                this::isStarting);
     }
 
     @Override
@@ -242,6 +262,7 @@ final class ClusterMember implements ClusterRole {
                         built.replicaCheck(),
                         host.nanos(),
                         requests));
+        activatedNanos = host.nanos().getAsLong();
         active = member;
         core.logins().follow(member::metadataState);
         host.changes().onMetadata(member::metadataAdvanced);

@@ -101,8 +101,8 @@ final class ModelBroker {
                         wallClock),
                 member.leadership());
 
-        Routes routes =
-                Routes.inCluster(id, own -> own == id ? led.get(0).leadership() : null, leaders, images, () -> true);
+        Routes routes = Routes.inCluster(
+                id, own -> own == id ? led.get(0).leadership() : null, leaders, images, () -> true, () -> false);
         ShardCommands commands = new ShardCommands(
                 new Partitions(images, own -> own == id ? led.get(0) : null, routes), 1, node.router(), node);
         restores = new ControllerRuntime<>(

@@ -101,7 +101,7 @@ final class Clients {
         simulation = cluster.simulation;
         node = cluster.brokers.network.start(NODE, leaders, () -> known);
         router = node.router();
-        Routes routes = Routes.inCluster(NODE, id -> null, leaders, router::image, () -> true);
+        Routes routes = Routes.inCluster(NODE, id -> null, leaders, router::image, () -> true, () -> false);
         commands = new ShardCommands(new Partitions(router::image, id -> null, routes), 10_000, router, node);
         thread = new SimulatedThread(simulation, Simulation.MICROS, node::isAlive);
     }

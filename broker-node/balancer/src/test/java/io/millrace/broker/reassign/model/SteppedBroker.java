@@ -59,7 +59,9 @@ public final class SteppedBroker {
         node = member.node();
         Supplier<ClusterImage> images = member.view()::image;
         partitions = new Partitions(
-                images, this::replica, Routes.inCluster(id, this::leadership, leaders, images, () -> true));
+                images,
+                this::replica,
+                Routes.inCluster(id, this::leadership, leaders, images, () -> true, () -> false));
         commands = new ShardCommands(partitions, 10_000, node.router(), node);
         shards = new LocalShards(
                 () -> replicas.values().stream().map(replica -> replica.shard).toList());

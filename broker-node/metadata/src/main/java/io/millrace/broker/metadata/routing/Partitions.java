@@ -86,9 +86,12 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
         }
     }
 
-    /** Returns a topic that is LIVE. */
+    /** Returns a topic that is LIVE. It needs current metadata after a start, when the image may lack partitions. */
     public Topic topic(Caller caller, String name) {
         caller.requireTopic(Operation.DESCRIBE, name);
+        if (routes.isStarting()) {
+            var unused = currentImage(Topic.resource(name));
+        }
         return live(find(current -> current.topic(caller.qualify(name)), name), name);
     }
 
@@ -105,7 +108,7 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
 
     /** As {@link #place(Caller, UUID, String, int)}, but a replica that {@code serves} need not be the leader. */
     public Place placeToRead(Caller caller, @Nullable UUID topicId, String name, int number, Predicate<Shard> serves) {
-        Topic topic = live(caller, Operation.DESCRIBE, topicId, name);
+        Topic topic = withPartition(live(caller, Operation.DESCRIBE, topicId, name), number);
         Shard own = replica(shardOf(topic, number));
         return own != null && serves.test(own)
                 ? new Place(topic, new PartitionId(topic.id(), number), own)
@@ -120,7 +123,8 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
         return placeToWrite(live(caller, Operation.WRITE, topicId, name), number);
     }
 
-    public Place placeToWrite(Topic topic, int number) {
+    public Place placeToWrite(Topic known, int number) {
+        Topic topic = withPartition(known, number);
         int shard = shardOf(topic, number);
         return routes.takesWrites(shard)
                 ? new Place(topic, new PartitionId(topic.id(), number), open(shard))
@@ -181,9 +185,17 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
         return place(live(find(current -> current.topic(id.topic()), name), name), id.number());
     }
 
-    public Place place(Topic topic, int number) {
+    public Place place(Topic known, int number) {
+        Topic topic = withPartition(known, number);
         int shard = shardOf(topic, number);
         return new Place(topic, new PartitionId(topic.id(), number), led(shard, Topic.resource(topic.name(), number)));
+    }
+
+    /** Returns the current state of a topic if it lacks a partition, since only that shows that there is none. */
+    private Topic withPartition(Topic topic, int number) {
+        return number < topic.partitions().size()
+                ? topic
+                : asOf(currentImage(Topic.resource(topic.name(), number)), topic);
     }
 
     /** Returns the shard of a partition, led by any broker. */

@@ -49,6 +49,14 @@ public interface Routes {
     boolean isCurrent();
 
     /**
+     * Whether this broker has just started, and still expects current metadata. Until then its image may lack changes that
+     * it had confirmed before.
+     */
+    default boolean isStarting() {
+        return false;
+    }
+
+    /**
      * Returns the routes of a standalone broker, which serves all requests.
      *
      * @param own what its replica of a shard sees; null where it is not open
@@ -98,7 +106,8 @@ public interface Routes {
             IntFunction<@Nullable Leadership> own,
             LeaderTable leaders,
             Supplier<ClusterImage> image,
-            BooleanSupplier isCurrent) {
+            BooleanSupplier isCurrent,
+            BooleanSupplier isStarting) {
         return new Routes() {
             @Override
             public @Nullable Fault elsewhere(int shard, String resource) {
@@ -162,6 +171,11 @@ public interface Routes {
             @Override
             public boolean isCurrent() {
                 return isCurrent.getAsBoolean();
+            }
+
+            @Override
+            public boolean isStarting() {
+                return isStarting.getAsBoolean();
             }
         };
     }

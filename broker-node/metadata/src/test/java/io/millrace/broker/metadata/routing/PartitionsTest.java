@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.millrace.broker.access.Caller;
+import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
 import io.millrace.broker.metadata.image.Formats;
@@ -12,6 +13,8 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.replication.Leadership;
 import io.millrace.replication.Leadership.Role;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -57,6 +60,38 @@ class PartitionsTest {
 
         metadata.set(new Leadership(3, Role.LEADING, "b1-1"));
         assertThat(refusal(transaction)).isEqualTo(ErrorCode.UNSUPPORTED_VERSION);
+    }
+
+    @Test
+    void aPartitionIsUnknownOnlyInCurrentMetadata() {
+        AtomicBoolean isCurrent = new AtomicBoolean();
+        Partitions partitions = member(isCurrent, new AtomicBoolean());
+        List<ThrowingCallable> calls = List.of(
+                () -> partitions.place(Caller.BROKER, null, "t", 5),
+                () -> partitions.placeToRead(Caller.BROKER, null, "t", 5, any -> true),
+                () -> partitions.placeToWrite(Caller.BROKER, null, "t", 5));
+        assertThat(calls).map(PartitionsTest::refusal).containsOnly(ErrorCode.SHARD_UNAVAILABLE);
+
+        isCurrent.set(true);
+        assertThat(calls).map(PartitionsTest::refusal).containsOnly(ErrorCode.UNKNOWN_PARTITION);
+    }
+
+    @Test
+    void aStartingMemberDescribesNoTopicByItsStoredMetadata() {
+        AtomicBoolean isStarting = new AtomicBoolean(true);
+        Partitions partitions = member(new AtomicBoolean(), isStarting);
+        assertThat(refusal(() -> partitions.topic(Caller.BROKER, "t"))).isEqualTo(ErrorCode.SHARD_UNAVAILABLE);
+
+        isStarting.set(false);
+        assertThat(partitions.topic(Caller.BROKER, "t").name()).isEqualTo("t");
+    }
+
+    private static Partitions member(AtomicBoolean isCurrent, AtomicBoolean isStarting) {
+        return new Partitions(
+                () -> WITH_TOPIC,
+                shard -> null,
+                Routes.inCluster(
+                        1, shard -> null, new LeaderTable(), () -> WITH_TOPIC, isCurrent::get, isStarting::get));
     }
 
     /** The metadata log ends between the look at the image and the question whether it is the newest. */

@@ -18,7 +18,7 @@ class RoutesTest {
 
     private final Map<Integer, Leadership> own = new HashMap<>();
     private final Routes routes =
-            Routes.inCluster(SELF, own::get, new LeaderTable(), () -> ClusterImage.EMPTY, () -> true);
+            Routes.inCluster(SELF, own::get, new LeaderTable(), () -> ClusterImage.EMPTY, () -> true, () -> false);
 
     @Test
     void aReplicaThatWasJustElectedTakesWhatIsToBeWrittenAndAnswersNothingYet() {
