@@ -122,6 +122,7 @@ record Cleanup(
                         oldUpTo,
                         image.backups().erasures(),
                         image.topics()::get,
+                        services.requests(),
                         term::check)
                 .survey(newest);
         status.surveyed(survey);

@@ -98,6 +98,7 @@ record Pruning(BackupServices services, MetadataTerm term, BackupSequence backup
                         partition -> term.image().topic(partition.topic()) == null
                                 ? Long.MAX_VALUE
                                 : logStarts.getOrDefault(partition, 0L),
+                        services.requests(),
                         () -> {
                             cleanup.check(repository);
                             requireNoRestoreSince(before);

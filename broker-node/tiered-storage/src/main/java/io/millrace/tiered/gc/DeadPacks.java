@@ -1,5 +1,6 @@
 package io.millrace.tiered.gc;
 
+import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.broker.metadata.backup.BackupState;
@@ -10,9 +11,11 @@ import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.snapshot.BlockEntries;
+import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.Repositories;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -25,9 +28,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param number that the cluster's rows use for the repository
  * @param logStarts returns the offset below which the records of a partition are deleted. It never falls
- * @param check throws if the work is to end
+ * @param check throws if the work is to end. Like {@code logStarts}, it runs on any thread
  */
-public record DeadPacks(Repository repository, int number, ToLongFunction<PartitionId> logStarts, Runnable check) {
+public record DeadPacks(
+        Repository repository,
+        int number,
+        ToLongFunction<PartitionId> logStarts,
+        OverlappedReads requests,
+        Runnable check) {
     /**
      * Deletes the dead packs that no lock keeps, and returns their size.
      *
@@ -37,23 +45,33 @@ public record DeadPacks(Repository repository, int number, ToLongFunction<Partit
     public long delete(@Nullable Manifest oldest, Supplier<BackupState> confirm) {
         repository.requireDescription();
         Map<ObjectId, Boolean> named = oldest == null ? Map.of() : areDead(oldest);
-        List<Repository.Listed> dead = repository
-                .packs()
-                .filter(Repository.Listed::complete)
-                .filter(pack -> named.containsKey(pack.id()) ? named.get(pack.id()) : isDeadByIndex(pack))
-                .toList();
+        List<Repository.Listed> packs =
+                repository.packs().filter(Repository.Listed::complete).toList();
+        Iterator<Boolean> verdicts = requests.map(
+                packs,
+                any -> PackSurvey.INDEX_BYTES,
+                pack -> named.containsKey(pack.id()) ? named.get(pack.id()) : isDeadByIndex(pack));
+        List<Repository.Listed> dead = new ArrayList<>();
+        for (Repository.Listed pack : packs) {
+            if (verdicts.next()) {
+                dead.add(pack);
+            }
+        }
         List<ObjectId> locks = new ArrayList<>(repository.lockIds());
         long kept = oldest == null ? 0 : oldest.id().number();
         locks.addAll(CollectionRules.restoreLocks(confirm.get(), kept));
-        long bytes = 0;
-        for (Repository.Listed pack : dead) {
-            if (!CollectionRules.isLocked(pack.id().number(), locks)) {
-                check.run();
-                repository.delete(pack.key());
-                bytes += pack.size();
-            }
-        }
-        return bytes;
+        List<Repository.Listed> unlocked = dead.stream()
+                .filter(pack -> !CollectionRules.isLocked(pack.id().number(), locks))
+                .toList();
+        return Streams.stream(requests.map(unlocked, any -> 0, this::delete))
+                .mapToLong(Long::longValue)
+                .sum();
+    }
+
+    private long delete(Repository.Listed pack) {
+        check.run();
+        repository.delete(pack.key());
+        return pack.size();
     }
 
     /** Judges the packs that a restore point names. Their indexes would have the former ids of restored topics. */

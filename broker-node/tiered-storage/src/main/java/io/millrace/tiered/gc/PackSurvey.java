@@ -9,12 +9,16 @@ import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.storage.PackId;
+import io.millrace.tiered.repository.OverlappedReads;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
@@ -36,6 +40,9 @@ public record PackSurvey(
     /** Maximum length of {@link #others}. A later survey finds the rest. */
     private static final int MAX_PACKS = 100_000;
 
+    /** An estimate of the memory for the index of a pack, whose size is not known before it is read. */
+    static final int INDEX_BYTES = 1 << 20;
+
     /** Returns all packs that are to be vacated, the most urgent first. */
     public Iterable<PackId> vacated() {
         return Iterables.concat(erased, lost, others);
@@ -45,7 +52,7 @@ public record PackSurvey(
      * @param number that the cluster's rows use for the repository
      * @param oldUpTo packs with a higher number are not rewritten for being sparse
      * @param topics returns the topic with an id; null: there is none
-     * @param check throws if the work is to end
+     * @param check throws if the work is to end. Like {@code topics}, it runs on any thread
      */
     public record Surveyor(
             Repository repository,
@@ -53,6 +60,7 @@ public record PackSurvey(
             long oldUpTo,
             ErasedTopics erasures,
             Function<UUID, @Nullable Topic> topics,
+            OverlappedReads requests,
             Runnable check) {
         /** Blocks. Fails unless all snapshots of the restore point can be read. */
         public PackSurvey survey(Manifest newest) {
@@ -64,15 +72,13 @@ public record PackSurvey(
                     pending.put(topic, erasure.backup());
                 }
             });
-            Set<UUID> clean = new HashSet<>(pending.keySet());
-            List<PackId> erased = new ArrayList<>();
-            List<PackId> sparse = new ArrayList<>();
+            List<Repository.Listed> suspects = new ArrayList<>();
+            Set<PackId> sparse = new LinkedHashSet<>();
             long liveBytes = 0;
             long allBytes = 0;
             for (Repository.Listed listed : (Iterable<Repository.Listed>) repository.packs()::iterator) {
                 check.run();
-                PackId pack =
-                        new PackId(number, listed.id().number(), listed.id().random());
+                PackId pack = id(listed);
                 PackUsage.Live live = listed.complete() ? usage.of(pack) : null;
                 allBytes += listed.size();
                 if (live == null) {
@@ -80,13 +86,25 @@ public record PackSurvey(
                 }
                 live.found(listed.size());
                 liveBytes += Math.min(live.bytes(), listed.size());
-                Set<UUID> concerned = erasuresIn(listed, live, pending);
-                clean.removeAll(concerned);
-                if (!concerned.isEmpty()) {
-                    erased.add(pack);
-                } else if (pack.backup() <= oldUpTo
-                        && CollectionRules.isSparse(listed.size(), live.bytes(), live.blocks())) {
+                if (!possibleErasures(listed, pending).isEmpty()) {
+                    suspects.add(listed);
+                }
+                if (pack.backup() <= oldUpTo && CollectionRules.isSparse(listed.size(), live.bytes(), live.blocks())) {
                     sparse.add(pack);
+                }
+            }
+            Set<UUID> clean = new HashSet<>(pending.keySet());
+            List<PackId> erased = new ArrayList<>();
+            Iterator<Set<UUID>> found = requests.map(
+                    suspects,
+                    any -> INDEX_BYTES,
+                    listed -> erasuresIn(listed, Objects.requireNonNull(usage.of(id(listed))), pending));
+            for (Repository.Listed listed : suspects) {
+                Set<UUID> concerned = found.next();
+                if (!concerned.isEmpty()) {
+                    clean.removeAll(concerned);
+                    erased.add(id(listed));
+                    sparse.remove(id(listed));
                 }
             }
             newest.repositories().forEach((other, id) -> {
@@ -109,6 +127,10 @@ public record PackSurvey(
                     List.copyOf(clean));
         }
 
+        private PackId id(Repository.Listed pack) {
+            return new PackId(number, pack.id().number(), pack.id().random());
+        }
+
         /** Notes which packs another repository has. It may have been deleted too early. */
         private void find(Repository other, int otherNumber, PackUsage usage) {
             if (other.exists()) {
@@ -124,20 +146,24 @@ public record PackSurvey(
         }
 
         /**
-         * Returns the erased topics of which a pack may have a dead block.
+         * Returns the topics whose erased records a pack is old enough to have.
          *
          * @param pending by topic, the last backup that may have uploaded its erased records
          */
-        private Set<UUID> erasuresIn(Repository.Listed pack, PackUsage.Live live, Map<UUID, Long> pending) {
+        private static Set<UUID> possibleErasures(Repository.Listed pack, Map<UUID, Long> pending) {
             Set<UUID> possible = new HashSet<>();
             pending.forEach((topic, backup) -> {
                 if (pack.id().number() <= backup) {
                     possible.add(topic);
                 }
             });
-            if (possible.isEmpty()) {
-                return possible;
-            }
+            return possible;
+        }
+
+        /** Returns the erased topics of which a pack may have a dead block. */
+        private Set<UUID> erasuresIn(Repository.Listed pack, PackUsage.Live live, Map<UUID, Long> pending) {
+            check.run();
+            Set<UUID> possible = possibleErasures(pack, pending);
             PackIndex index;
             try {
                 index = repository.packIndex(pack.id(), pack.size());
