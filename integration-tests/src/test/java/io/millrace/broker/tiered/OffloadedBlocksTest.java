@@ -183,6 +183,25 @@ final class OffloadedBlocksTest {
         });
     }
 
+    /** The blocks exceed the size of one entry, so the recall borrows memory, and commits them in two parts. */
+    @Test
+    void aRecallReadsSeveralBlocksAtOnce() {
+        broker.createTopic("orders", 1);
+        for (int i = 0; i < 4; i++) {
+            publish(broker, "orders", "key", "x".repeat(600_000));
+            publish(broker, "orders", "key", "y".repeat(600_000));
+            backUp(broker);
+        }
+        offload("orders");
+        long bytes = blocks("orders").stream().mapToLong(ExtentRow::length).sum();
+
+        assertOverlaps(FaultyStore.Operation.GET, () -> set("orders", "offload", "off"));
+
+        await().until(() -> broker.metric("millrace_offload_recalled_bytes_total") == (double) bytes);
+        assertThat(isOffloaded("orders")).isFalse();
+        await().until(() -> broker.metric("millrace_offload_buffer_bytes") == 0);
+    }
+
     @Test
     void allShardsUploadAtOnceIfTheMemorySuffices() {
         broker.close();
@@ -237,7 +256,7 @@ final class OffloadedBlocksTest {
         set("orders", "retention.millis", retention.toMillis());
     }
 
-    private void set(String topic, String setting, long value) {
+    private void set(String topic, String setting, Object value) {
         var unused = broker.admin()
                 .alterTopicConfig(AlterTopicConfigRequest.newBuilder()
                         .setName(topic)

@@ -58,7 +58,7 @@ final class OffloadParts {
                 Comparators.min(Evictor.INTERVAL, host.config().backup().interval());
         PeriodicTasks tasks = host.newTasks("offload tasks");
         tasks.every(failures.task(), interval, () -> evictor.run(shards::shards, tasks::isStopped));
-        startRecall(host, role, blocks, disks);
+        startRecall(host, role, blocks, buffer, disks);
 
         Metrics metrics = host.metrics();
         metrics.counter("millrace.offload.evicted.bytes", "Bytes offloaded as a leader", evictor::evictedBytes);
@@ -95,12 +95,14 @@ final class OffloadParts {
         return disks;
     }
 
-    private static void startRecall(Host host, ClusterRole role, StoredBlocks blocks, DiskExcess disks) {
+    private static void startRecall(
+            Host host, ClusterRole role, StoredBlocks blocks, RemoteReadBuffer buffer, DiskExcess disks) {
         OpenShards shards = role.own().shards();
-        RatePace pace = new RatePace(host.config().storage().recallRate(), host.nanos());
+        long rate = host.config().storage().recallRate();
+        RatePace pace = new RatePace(rate, host.nanos());
         TaskFailures failures = host.scheduler().failures("recall");
         Recaller recaller = new Recaller(new Recaller.Services(
-                host.view()::image, host.topicConfigs(), blocks, disks, pace, failures, host.nanos()));
+                host.view()::image, host.topicConfigs(), blocks, buffer, disks, pace, rate, failures, host.nanos()));
         PeriodicTasks tasks = host.newTasks("recall tasks");
         host.parts().<AutoCloseable>add("recall rate", pace::stop);
         tasks.every(failures.task(), Recaller.INTERVAL, () -> recaller.run(shards::shards, tasks::isStopped));

@@ -27,13 +27,15 @@ public final class Recaller {
     private final Map<Shard, ShardRecall> led = new ConcurrentHashMap<>();
     private final AtomicLong recalledBytes = new AtomicLong();
 
-    /** @param pace is shared by all shards */
+    /** @param pace is shared by all shards, and allows {@code bytesPerSecond} */
     public record Services(
             Supplier<ClusterImage> image,
             TopicConfigs configs,
             StoredBlocks store,
+            RemoteReadBuffer buffer,
             DiskExcess disks,
             Pace pace,
+            long bytesPerSecond,
             TaskFailures failures,
             LongSupplier nanos) {}
 

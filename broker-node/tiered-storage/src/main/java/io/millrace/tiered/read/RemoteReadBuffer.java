@@ -194,10 +194,9 @@ public final class RemoteReadBuffer implements BlockSource {
     }
 
     private synchronized boolean tryStartBackground(long bytes, Runnable read) {
-        long now = nanos.getAsLong();
-        startWaiting(now);
+        startWaiting(nanos.getAsLong());
         boolean hasThread = backgroundReads < BACKGROUND_THREADS && running.size() + backgroundReads < THREADS;
-        if (!waiting.isEmpty() || !hasThread || !memory.lend(bytes, now)) {
+        if (!hasThread || !tryLend(bytes)) {
             return false;
         }
         backgroundReads++;
@@ -218,6 +217,17 @@ public final class RemoteReadBuffer implements BlockSource {
 
     private synchronized void endBackground(long bytes) {
         backgroundReads--;
+        takeBack(bytes);
+    }
+
+    /** Lends memory to a background job until {@link #takeBack}. False: there is none to spare. */
+    synchronized boolean tryLend(long bytes) {
+        long now = nanos.getAsLong();
+        startWaiting(now);
+        return waiting.isEmpty() && memory.lend(bytes, now);
+    }
+
+    synchronized void takeBack(long bytes) {
         memory.takeBack(bytes);
         startWaiting(nanos.getAsLong());
     }

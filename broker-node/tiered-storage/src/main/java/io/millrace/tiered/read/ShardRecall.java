@@ -21,6 +21,7 @@ import io.millrace.replication.state.tier.BlockPlan;
 import io.millrace.replication.state.tier.TieringCommand;
 import io.millrace.storage.PackId;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.StoreFaults;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -40,8 +41,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The recall of one shard, while this broker leads it. A <em>round</em> visits each offloaded block once, and leaves those
- * that it cannot recall to the next round. It bypasses the {@link RemoteReadBuffer}, so it takes neither memory nor threads
- * from consumers. Used by one thread, except for {@link #obstacle}.
+ * that it cannot recall to the next round. It downloads several blocks at a time with the memory and threads that the
+ * {@link RemoteReadBuffer} can spare, and one at a time without. Used by one thread, except for {@link #obstacle}.
  */
 final class ShardRecall {
     private static final Logger LOG = LoggerFactory.getLogger(ShardRecall.class);
@@ -67,6 +68,39 @@ final class ShardRecall {
     private volatile String skipped = "";
 
     private record Wanted(PartitionId partition, ExtentRow block) {}
+
+    /**
+     * @param bytes null: the block cannot be recalled, for the reason in {@code failure}
+     * @param isUnreadable whether the request has failed, rather than the verification
+     */
+    private record Download(Wanted wanted, @Nullable ByteBuffer bytes, String failure, boolean isUnreadable) {}
+
+    /** The bytes that a step may download. It borrows the memory for what exceeds one full block. */
+    private final class Budget implements AutoCloseable {
+        private final long maxBytes;
+        private long takenBytes;
+        private long borrowedBytes;
+
+        Budget(long maxBytes) {
+            this.maxBytes = maxBytes;
+        }
+
+        boolean tryTake(int bytes) {
+            long total = takenBytes + bytes;
+            long missing = takenBytes == 0 ? 0 : Math.max(0, total - BlockPlan.MAX_BYTES - borrowedBytes);
+            if (total > maxBytes || (missing > 0 && !services.buffer().tryLend(missing))) {
+                return false;
+            }
+            takenBytes = total;
+            borrowedBytes += missing;
+            return true;
+        }
+
+        @Override
+        public void close() {
+            services.buffer().takeBack(borrowedBytes);
+        }
+    }
 
     ShardRecall(Shard shard, Recaller.Services services) {
         this.shard = shard;
@@ -95,7 +129,9 @@ final class ShardRecall {
             }
             long room = room(first.block().length());
             pause = "";
-            return commit(download(room));
+            try (Budget budget = new Budget(room)) {
+                return commitInParts(download(budget));
+            }
         } catch (RuntimeException e) {
             pause = StoreFaults.of(e).message();
             resumeNanos = now() + Recaller.INTERVAL.toNanos();
@@ -189,8 +225,8 @@ final class ShardRecall {
         if (brokers.stream().noneMatch(router::isLocal)) {
             brokers.add(router.self()); // a leader that is being drained still stores the records
         }
-        return Math.min(
-                Math.max(neededBytes, BlockPlan.MAX_BYTES), services.disks().requireRoom(brokers, neededBytes));
+        long allowed = services.bytesPerSecond() * TimeUnit.NANOSECONDS.toSeconds(STEP_NANOS);
+        return Math.min(Math.max(neededBytes, allowed), services.disks().requireRoom(brokers, neededBytes));
     }
 
     /** A recall would make the comparison of the replicas inconclusive. */
@@ -201,36 +237,76 @@ final class ShardRecall {
     }
 
     /** Returns the verified bytes of the next blocks. A failed request ends the step, so that an outage causes few requests. */
-    private Map<Wanted, ByteBuffer> download(long maxBytes) {
+    private Map<Wanted, ByteBuffer> download(Budget budget) {
         Map<Wanted, ByteBuffer> intact = new LinkedHashMap<>();
         long deadline = now() + STEP_NANOS;
-        long left = maxBytes;
-        while (intact.size() < TieringCommand.MAX_BLOCKS && now() - deadline < 0) {
-            Wanted wanted = next();
-            if (wanted == null
-                    || wanted.block().length() > left
-                    || !services.pace().take(wanted.block().length())) {
+        int unreadableBefore = unreadable.size();
+        while (unreadable.size() == unreadableBefore
+                && intact.size() < TieringCommand.MAX_BLOCKS
+                && now() - deadline < 0) {
+            List<Wanted> together = take(budget);
+            int bytes = together.stream().mapToInt(one -> one.block().length()).sum();
+            if (together.isEmpty() || !services.pace().take(bytes)) {
                 break;
             }
-            ExtentRow block = blocks.remove().block();
-            left -= block.length();
-            try {
-                StoredBlocks.Content content = services.store().read(block);
-                Damage damage = new BlockReadBack(services.store(), shard).damage(block, content);
-                if (damage == null) {
-                    intact.put(wanted, Objects.requireNonNull(content.bytes()));
-                } else {
-                    failed(
-                            wanted,
-                            damage.reason() + ". Put the pack back, or delete the records with: millrace topic trim");
+            // The budget has the memory, so the reads borrow only threads.
+            services.buffer().background().map(together, any -> 0, this::read).forEachRemaining(one -> {
+                if (one.bytes() != null) {
+                    intact.put(one.wanted(), one.bytes());
+                    return;
                 }
-            } catch (ObjectStoreException | FaultException e) {
-                unreadable.add(block.location().pack());
-                failed(wanted, String.valueOf(e.getMessage()));
-                break;
-            }
+                if (one.isUnreadable()) {
+                    unreadable.add(one.wanted().block().location().pack());
+                }
+                failed(one.wanted(), one.failure());
+            });
         }
         return intact;
+    }
+
+    /** Removes the blocks that are downloaded at the same time from the round. */
+    private List<Wanted> take(Budget budget) {
+        List<Wanted> taken = new ArrayList<>();
+        while (taken.size() < OverlappedReads.WINDOW) {
+            Wanted wanted = next();
+            if (wanted == null || !budget.tryTake(wanted.block().length())) {
+                break;
+            }
+            taken.add(blocks.remove());
+        }
+        return taken;
+    }
+
+    /** Runs on any thread. */
+    private Download read(Wanted wanted) {
+        try {
+            StoredBlocks.Content content = services.store().read(wanted.block());
+            Damage damage = new BlockReadBack(services.store(), shard).damage(wanted.block(), content);
+            if (damage == null) {
+                return new Download(wanted, Objects.requireNonNull(content.bytes()), "", false);
+            }
+            String remedy = ". Put the pack back, or delete the records with: millrace topic trim";
+            return new Download(wanted, null, damage.reason() + remedy, false);
+        } catch (ObjectStoreException | FaultException e) {
+            return new Download(wanted, null, String.valueOf(e.getMessage()), true);
+        }
+    }
+
+    /** Commits in entries of limited size, because clients' writes wait behind each. Returns the recalled bytes. */
+    private long commitInParts(Map<Wanted, ByteBuffer> downloaded) {
+        Map<Wanted, ByteBuffer> part = new LinkedHashMap<>();
+        long partBytes = 0;
+        long recalled = 0;
+        for (Map.Entry<Wanted, ByteBuffer> one : downloaded.entrySet()) {
+            if (partBytes > 0 && partBytes + one.getValue().remaining() > BlockPlan.MAX_BYTES) {
+                recalled += commit(part);
+                part.clear();
+                partBytes = 0;
+            }
+            part.put(one.getKey(), one.getValue());
+            partBytes += one.getValue().remaining();
+        }
+        return recalled + commit(part);
     }
 
     /** Returns the size of the blocks that have become local. */
