@@ -291,6 +291,7 @@ final class LeaderBalance {
                     shard,
                     shards.raft().replicas(shard),
                     voter -> shards.raft().lag(shard, voter, own.maxLag()).isOutOfSync(),
+                    broker -> racks.includes(image.get().brokers().get(broker)),
                     others));
         } catch (FaultException e) {
             return Optional.empty();

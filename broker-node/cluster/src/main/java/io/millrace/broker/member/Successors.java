@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -15,6 +16,7 @@ import java.util.stream.Stream;
  *
  * @param self the broker that leads the shard
  * @param isOutOfSync whether a voter does not replicate. On an idle shard its index does not show that
+ * @param isInLeaderRacks whether a broker is in one of {@code cluster.leader-racks}
  * @param statuses returns the status of another broker, or nothing if that broker does not answer or is stopping
  */
 record Successors(
@@ -22,6 +24,7 @@ record Successors(
         int shard,
         ShardReplicas replicas,
         Predicate<RaftVoter> isOutOfSync,
+        IntPredicate isInLeaderRacks,
         IntFunction<Optional<BrokerStatus>> statuses) {
     /**
      * Maximum number of entries that the next leader may be behind, as far as is known here. The shard takes no records
@@ -112,6 +115,8 @@ record Successors(
                 .sorted(Comparator.comparing((Candidate other) -> isClose(other.voter()))
                         .thenComparing(other -> !DiskStalls.isSlow(other.status()))
                         .thenComparing(other -> !other.status().declinesLeadership())
+                        .thenComparing(
+                                other -> isInLeaderRacks.test(other.voter().brokerId()))
                         .thenComparingLong(other -> index(other.voter()))
                         .reversed())
                 .map(Candidate::voter)

@@ -35,6 +35,7 @@ class SuccessorsTest {
 
     private final Map<String, Long> indexes = new HashMap<>();
     private final Set<RaftVoter> outOfSync = new HashSet<>();
+    private final Set<Integer> inLeaderRacks = new HashSet<>();
 
     private static RaftVoter voter(int broker) {
         return new RaftVoter(broker, 1, "host", 7073);
@@ -77,6 +78,7 @@ class SuccessorsTest {
                 SHARD,
                 new ShardReplicas(voters, List.of(), false, 0, COMMIT_INDEX, indexes),
                 outOfSync::contains,
+                inLeaderRacks::contains,
                 broker -> Optional.ofNullable(others[broker - 2]));
     }
 
@@ -101,6 +103,19 @@ class SuccessorsTest {
         outOfSync.add(voter(2));
         assertThat(among(FAST, FAST).preferred(2)).isEmpty();
         assertThat(among(FAST, FAST).any()).containsExactly(voter(3), voter(2));
+    }
+
+    @Test
+    void aVoterInTheLeaderRacksComesFirstIfItCanLead() {
+        inLeaderRacks.add(3);
+        indexes.put(voter(3).peerId(), COMMIT_INDEX - 1);
+        assertThat(among(FAST, FAST).any()).containsExactly(voter(3), voter(2));
+        assertThat(among(FAST, FAST).faster(2_000)).containsExactly(voter(3), voter(2));
+        assertThat(among(FAST, FAST).afterIsolation(true)).containsExactly(voter(3), voter(2));
+
+        assertThat(among(FAST, DECLINING).any()).containsExactly(voter(2), voter(3));
+        outOfSync.add(voter(3));
+        assertThat(among(FAST, FAST).any()).containsExactly(voter(2), voter(3));
     }
 
     @Test

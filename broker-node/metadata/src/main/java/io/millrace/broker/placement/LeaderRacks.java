@@ -49,7 +49,7 @@ public record LeaderRacks(List<String> racks) {
         return shard.replicas().stream().limit(1).toList();
     }
 
-    private boolean includes(@Nullable BrokerEntry broker) {
+    public boolean includes(@Nullable BrokerEntry broker) {
         return broker != null && racks.contains(broker.rack());
     }
 }
