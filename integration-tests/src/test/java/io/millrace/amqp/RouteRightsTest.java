@@ -11,6 +11,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
 import io.millrace.broker.metadata.policy.QueueConfig;
 import io.millrace.broker.metadata.replica.MetadataShard;
@@ -135,13 +136,35 @@ final class RouteRightsTest {
         }
     }
 
-    private static void forgetDeclarer(String topic) {
-        MetadataShard metadata = secured.broker.broker.core().metadata();
-        UUID id = metadata.image().topics().all().stream()
+    @Test
+    void anImportDoesNotBecomeTheAuthorOfAnOlderRoute() throws Exception {
+        try (Tenant tenant = new Tenant()) {
+            Map<String, Object> route = Map.of(TTL, 1, EXCHANGE, "", KEY, "dead");
+            Step declare = channel -> channel.queueDeclare("imported", true, false, false, route);
+            tenant.asUser(declare);
+            String topic = tenant.admin.queues().describe("imported").queue().topic();
+            forgetDeclarer(topic);
+
+            String exported = tenant.admin.definitions().exportJson(DefinitionsScope.NAMESPACE);
+            tenant.admin.definitions().importJson(exported, DefinitionsScope.NAMESPACE);
+            tenant.asUser(declare);
+
+            String author = await().atMost(PATIENCE)
+                    .until(() -> stored(topic).queueConfig().declarer(), name -> !name.isEmpty());
+            assertThat(author).startsWith(tenant.name);
+        }
+    }
+
+    private static Topic stored(String topic) {
+        return secured.broker.broker.core().metadata().image().topics().all().stream()
                 .filter(one -> one.name().equals(topic))
                 .findAny()
-                .orElseThrow()
-                .id();
+                .orElseThrow();
+    }
+
+    private static void forgetDeclarer(String topic) {
+        MetadataShard metadata = secured.broker.broker.core().metadata();
+        UUID id = stored(topic).id();
         var unused = metadata.topics()
                 .alter(id, new TopicChanges.Settings(Map.of(), Set.of(), Map.of(), Set.of(QueueConfig.DECLARER)));
     }

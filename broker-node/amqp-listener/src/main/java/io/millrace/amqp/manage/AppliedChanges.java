@@ -32,7 +32,8 @@ record AppliedChanges(Services services, BlockingCalls calls) implements Topolog
                 method.durable(),
                 false,
                 method.autoDelete(),
-                method.arguments());
+                method.arguments(),
+                /* claimsRoute= */ false);
         AmqpQueue known = services.queues().find(wanted.queue());
         return calls.run(caller, method, "queue/" + method.queue(), () -> {
             if (known != null) {

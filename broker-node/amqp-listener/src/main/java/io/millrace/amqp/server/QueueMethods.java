@@ -86,7 +86,8 @@ final class QueueMethods {
                     declare.durable(),
                     declare.exclusive(),
                     declare.autoDelete(),
-                    declare.arguments());
+                    declare.arguments(),
+                    /* claimsRoute= */ true);
             Caller caller = connection.caller();
             Runnable beforeCreation = () -> Rights.check(caller, Rights.ofCreation(declare));
             call(called, queue, () -> queues.declare(wanted, connection.id(), beforeCreation), declared);

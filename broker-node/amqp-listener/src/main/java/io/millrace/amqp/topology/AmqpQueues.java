@@ -80,14 +80,20 @@ public final class AmqpQueues {
     /** The figures of a queue: messages that wait, and consumers. */
     public record Figures(String queue, long messages, int consumers) {}
 
-    /** What a client wants to declare. */
+    /**
+     * What a client wants to declare.
+     *
+     * @param claimsRoute whether the declarer becomes the author of an existing dead-letter route that has none. An import
+     *     must not, because it repeats the declarations of others
+     */
     public record Wanted(
             Caller declarer,
             QualifiedName queue,
             boolean durable,
             boolean exclusive,
             boolean autoDelete,
-            Map<String, @Nullable Object> arguments) {}
+            Map<String, @Nullable Object> arguments,
+            boolean claimsRoute) {}
 
     /** Returns a queue; null: there is none. */
     public @Nullable AmqpQueue find(QualifiedName name) {
@@ -140,23 +146,25 @@ public final class AmqpQueues {
         CompletableFuture<Figures> again = run(() -> exclusive.isAbandoned(known))
                 .thenCompose(
                         isAbandoned -> isAbandoned ? topics.delete(known) : CompletableFuture.completedFuture(false))
-                .thenCompose(any -> run(() -> again(wanted.declarer(), name, declaration, connection)));
+                .thenCompose(any -> run(() -> again(wanted, declaration, connection)));
         // The queue is gone if it was abandoned, or if another broker has deleted it meanwhile.
         return again.handle((figures, failure) -> find(name) == null)
                 .thenCompose(isGone -> isGone ? fresh.get() : again);
     }
 
-    private Figures again(Caller declarer, QualifiedName name, Declaration declaration, UUID connection) {
+    private Figures again(Wanted wanted, Declaration declaration, UUID connection) {
+        QualifiedName name = wanted.queue();
         AmqpQueue known = get(name, connection);
         checkEquivalent(name, known.declared(), declaration);
         Figures figures = use(known);
         if (figures.consumers() == 0) {
             autoDeletes.renew(known);
         }
-        if (usesDefaultExchange(declaration)
+        if (wanted.claimsRoute()
+                && usesDefaultExchange(declaration)
                 && lacksDeclarer(known)
-                && declarer.may(Operation.READ, Resource.queue(name.name()))) {
-            changeLater(known, now -> storeDeclarer(now, declarer));
+                && wanted.declarer().may(Operation.READ, Resource.queue(name.name()))) {
+            changeLater(known, now -> storeDeclarer(now, wanted.declarer()));
         }
         return figures;
     }
