@@ -117,6 +117,23 @@ class ShardWriterTest {
     }
 
     @Test
+    void aLargeRequestDoesNotWaitForTheEntryInFlightWhileTheCpusAreIdle() {
+        HeldLog[] log = new HeldLog[1];
+        try (ShardRig rig = held(ShardConfig.DEFAULT.pacedWhile(() -> false), log, new LocalReplicatedLog<?>[1])) {
+            CompletableFuture<Appended> first = rig.append(P0, TestBatches.plain("a"));
+            awaitWaiting(log[0], 1);
+            CompletableFuture<Appended> second =
+                    rig.append(P0, TestBatches.plain("b".repeat(ProposalPace.OVERLAPPING_BYTES)));
+            awaitWaiting(log[0], 2);
+
+            log[0].open();
+            assertThat(List.of(get(first), get(second)))
+                    .extracting(Appended::baseOffset)
+                    .containsExactly(0L, 1L);
+        }
+    }
+
+    @Test
     void commandsThatAreExecutedTogetherShareAnEntry() {
         HeldLog[] log = new HeldLog[1];
         try (ShardRig rig = held(config(4 << 20, 2, 1 << 20, 1_000), log, new LocalReplicatedLog<?>[1])) {
