@@ -49,6 +49,8 @@ class Load:
             return self._share_group(turn)
         if turn.workload == "failover":
             return self._failover(replace(turn, workload="one-partition"))
+        if turn.workload.startswith("load-"):
+            return self._on_topic(turn, "load", millis=round(seconds * 1000), rate=int(turn.workload.removeprefix("load-")))
         megabytes = WARM_UP_MEGABYTES if round_number is None else ROUND_MEGABYTES
         figures = self._on_topic(turn, turn.workload, millis=round(seconds * 1000), megabytes=megabytes)
         return _with_writeback(figures) if "mb_per_s" in figures else figures

@@ -94,6 +94,11 @@ SMALL_WRITES = [
 BATCHES = _both_clients("batches", "produce", "Large batches", "kafka-batches", mb_per_s="MB/s", synced_mb_per_s="MB/s with writeback", cpu_per_gb="CPU seconds per GB")
 BATCHES_ONE = _both_clients("batches-one", "one-partition", "Large batches to one partition", "kafka-batches", mb_per_s="MB/s")
 PRODUCERS = _both_clients("producers", "producers", "Four producers", mb_per_s="MB/s", cpu_per_gb="CPU seconds per GB")
+LOAD_CURVE = [
+    row
+    for rate in (1_000, 3_000, 10_000, 30_000)
+    for row in _both_clients("load", f"load-{rate}", f"A steady {rate:,} records/s", median_ms="median ms", p99_ms="99th percentile ms", cpu_per_gb="CPU seconds per GB")
+]
 TRANSACTIONS = [Row("transactions", "One producer, 100 records each: transactions/s", "transactions", ("rate",), "kafka", "kafka")]
 SHARE_GROUP = [
     Row("share-group", "`ShareConsumerPerformance`: records/s", "share-group", ("rate",), "kafka", "kafka"),
@@ -119,8 +124,8 @@ class Setup:
 
 
 SETUPS = {
-    "cluster": Setup("Three brokers", 3, False, 480, [*STREAMING, *OPTIONAL, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS, *TRANSACTIONS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
-    "standalone": Setup("One broker", 1, False, 160, [*SUMMARY, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS]),
+    "cluster": Setup("Three brokers", 3, False, 480, [*STREAMING, *OPTIONAL, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS, *LOAD_CURVE, *TRANSACTIONS, *SHARE_GROUP, *QUEUE, *FAILOVER]),
+    "standalone": Setup("One broker", 1, False, 160, [*SUMMARY, *SMALL_WRITES, *BATCHES, *BATCHES_ONE, *PRODUCERS, *LOAD_CURVE]),
     "tls": Setup("Three brokers with TLS", 3, True, 300, BATCHES),
 }
 ALL = [row for setup in SETUPS.values() for row in setup.rows]

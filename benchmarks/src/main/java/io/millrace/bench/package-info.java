@@ -1,4 +1,4 @@
-/** JMH benchmarks of the hot paths, each by itself. {@code benchmarks/jmh.sh} runs them and says what moved. */
+/** JMH benchmarks of the hot paths, each by itself. {@code benchmarks/jmh.py} runs them and says what moved. */
 @NullMarked
 package io.millrace.bench;
 

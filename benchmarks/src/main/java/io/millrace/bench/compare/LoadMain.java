@@ -103,12 +103,13 @@ public final class LoadMain {
             case "tail" -> {
                 Workloads tail = workloads(request);
                 try (Replay replay = replay(request)) {
-                    yield replay.beside(() -> tail.endToEnd(request.time()));
+                    yield replay.beside(() -> tail.endToEnd(request.time(), Workloads.DEFAULT_RATE));
                 }
             }
             case "one-at-a-time" -> workloads(request).oneAtATime(request.time(), false);
             case "keyed-one-at-a-time" -> workloads(request).oneAtATime(request.time(), true);
-            case "end-to-end" -> workloads(request).endToEnd(request.time());
+            case "end-to-end" -> workloads(request).endToEnd(request.time(), Workloads.DEFAULT_RATE);
+            case "load" -> workloads(request).endToEnd(request.time(), request.number("rate"));
             case "transactions" -> workloads(request).transactions((KafkaClient) client(request), request.time());
             case "prepare-share-group" -> {
                 ((KafkaClient) client(request)).startAtEarliest(request.text("group"));

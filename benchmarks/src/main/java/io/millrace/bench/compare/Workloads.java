@@ -24,7 +24,9 @@ final class Workloads implements AutoCloseable {
     static final Executor NEW_THREAD = task -> new Thread(task).start();
 
     private static final int RECORDS_PER_TRANSACTION = 100;
-    private static final long NANOS_BETWEEN_PACED_RECORDS = 1_000_000;
+    /** The records per second of a paced workload, unless it names another rate. */
+    static final int DEFAULT_RATE = 1000;
+
     private static final long BACKLOG_WAIT_NANOS = 5_000_000;
     private static final long MAX_DRAIN_NANOS = Duration.ofMinutes(1).toNanos();
 
@@ -150,17 +152,17 @@ final class Workloads implements AutoCloseable {
     }
 
     /**
-     * Sends 1,000 records a second, and measures from the time when each was due until a consumer has it. Returns when
-     * all are acknowledged and consumed, so no backlog reaches the next turn.
+     * Sends {@code rate} records a second, and measures from the time when each was due until a consumer has it. Returns
+     * when all are acknowledged and consumed, so no backlog reaches the next turn.
      */
-    Map<String, Double> endToEnd(Duration time) {
+    Map<String, Double> endToEnd(Duration time, int rate) {
         Client.Reader reader = tail();
         Histogram latency = new Histogram(3);
         Duration total = LEAD_IN.plus(time);
-        long records = total.toNanos() / NANOS_BETWEEN_PACED_RECORDS;
+        long records = total.toMillis() * rate / 1000;
         long start = nanos.getAsLong();
         long measuredFrom = start + LEAD_IN.toNanos();
-        var sending = CompletableFuture.runAsync(() -> paced(total, due -> send(due, () -> {})), NEW_THREAD);
+        var sending = CompletableFuture.runAsync(() -> paced(total, rate, due -> send(due, () -> {})), NEW_THREAD);
         receive(reader, records, start, total, due -> {
             if (due - measuredFrom >= 0) {
                 latency.recordValue(nanos.getAsLong() - due);
@@ -179,10 +181,10 @@ final class Workloads implements AutoCloseable {
             long now = nanos.getAsLong();
             longest.accumulateAndGet(now - last.getAndSet(now), Math::max);
         });
-        paced(Duration.ofSeconds(1), sender);
+        paced(Duration.ofSeconds(1), DEFAULT_RATE, sender);
         longest.set(0);
         kill.run();
-        paced(Duration.ofSeconds(2), sender);
+        paced(Duration.ofSeconds(2), DEFAULT_RATE, sender);
         flush();
         return Map.of("pause_s", longest.get() / 1e9);
     }
@@ -222,10 +224,10 @@ final class Workloads implements AutoCloseable {
     }
 
     /** The intervals are random, as between the requests of independent users. */
-    private void paced(Duration time, LongConsumer sender) {
+    private void paced(Duration time, int rate, LongConsumer sender) {
         long due = nanos.getAsLong();
-        for (long number = 0; number < time.toNanos() / NANOS_BETWEEN_PACED_RECORDS; number++) {
-            due += Math.round(random.nextExponential() * NANOS_BETWEEN_PACED_RECORDS);
+        for (long number = 0; number < time.toMillis() * rate / 1000; number++) {
+            due += Math.round(random.nextExponential() * 1e9 / rate);
             for (long wait = due - nanos.getAsLong(); wait > 0; wait = due - nanos.getAsLong()) {
                 LockSupport.parkNanos(wait);
             }
