@@ -4,11 +4,16 @@ import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
-/** Reads the resources and options of the running JVM, which knows the limits of its container. Thread safe. */
+/** Reads the resources and options of the running JVM, including the limits of its container. Thread safe. */
 public final class ThisJvm {
     private ThisJvm() {}
 
+    /** The launcher passes the memory limit that it has found, because some JDKs miss it. */
     public static Machine machine() {
+        return machine(Long.getLong("millrace.memory-limit-mib", Integer.MAX_VALUE) << 20);
+    }
+
+    static Machine machine(long memoryLimitBytes) {
         Runtime runtime = Runtime.getRuntime();
         Machine assumed = Machine.of(runtime.availableProcessors(), runtime.maxMemory());
         long memoryBytes = ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
@@ -18,7 +23,7 @@ public final class ThisJvm {
         long directBytes = direct.isEmpty() ? 0 : Long.parseLong(direct);
         return new Machine(
                 assumed.cores(),
-                memoryBytes > 0 ? memoryBytes : assumed.memoryBytes(),
+                Math.min(memoryBytes > 0 ? memoryBytes : assumed.memoryBytes(), memoryLimitBytes),
                 assumed.heapBytes(),
                 directBytes > 0 ? directBytes : assumed.directLimitBytes());
     }

@@ -22,6 +22,14 @@ final class MachineTest {
         return machine.tailBytes(replicas, config.limits().bytesInFlight());
     }
 
+    @Test
+    void aLimitThatTheJvmMissedLowersTheMemory() {
+        long seenBytes = ThisJvm.machine().memoryBytes();
+
+        assertThat(ThisJvm.machine(seenBytes - MIB).memoryBytes()).isEqualTo(seenBytes - MIB);
+        assertThat(ThisJvm.machine(seenBytes + MIB).memoryBytes()).isEqualTo(seenBytes);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "1, 512, 256, 1, 16, 16, 4 1 1 2 2",
