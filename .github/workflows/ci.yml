@@ -28,6 +28,8 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      # A test needs the German messages of the C library, which Ubuntu keeps in a language pack.
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq language-pack-de
       # Root installs packages and creates network namespaces.
       - run: sudo --preserve-env=JAVA_HOME env "PATH=$PATH" .ci/run
 

@@ -26,10 +26,9 @@ jobs:
   build:
     strategy:
       matrix:
-        # The package requires the C library of its builder, and this one is older than that of Debian 12.
         include:
-          - { architecture: amd64, runner: ubuntu-22.04 }
-          - { architecture: arm64, runner: ubuntu-22.04-arm }
+          - { architecture: amd64, runner: ubuntu-24.04 }
+          - { architecture: arm64, runner: ubuntu-24.04-arm }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     env:
@@ -42,7 +41,16 @@ jobs:
           java-version: 17
           # The packages bundle this Java, so it needs the newest security fixes.
           check-latest: true
-      - run: deploy/release.sh "$GITHUB_REF_NAME"
+      # The package requires the C library of its builder, so it is built on the oldest Debian that it supports.
+      - name: Build the packages
+        run: |
+          docker run --rm --interactive --volume "$PWD:/sources" --workdir /sources --volume "$JAVA_HOME:/jdk:ro" \
+            --env JAVA_HOME=/jdk --env GITHUB_REF_NAME --env RELEASE_IMAGE --env RELEASE_MAINTAINER debian:12 bash -e <<'END'
+          apt-get update -qq && apt-get install -y -qq binutils ca-certificates curl git </dev/null
+          git config --global safe.directory /sources
+          deploy/release.sh "$GITHUB_REF_NAME" </dev/null
+          END
+          sudo chown -R "$(id -u)" deploy/target
       - name: Build the image
         run: |
           version="${GITHUB_REF_NAME#v}"
