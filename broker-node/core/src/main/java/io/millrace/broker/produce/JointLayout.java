@@ -119,8 +119,8 @@ final class JointLayout {
                 ErrorCode.DIFFERENT_SHARDS,
                 resource,
                 "An atomic write must stay within one shard, but " + what
-                        + ". Send one request for each shard, or colocate the topics when you create them, so that"
-                        + " records with the same key are in the same shard.");
+                        + ". The partitions of one topic can be in different shards, so send one request for each key. To write"
+                        + " a key to several topics, colocate the topics when you create them.");
     }
 
     /** Returns the records of each partition, by their indexes in the request. */
