@@ -38,6 +38,10 @@
     <!-- Two builds of one commit on the same JDK give the same bytes. -->
     <project.build.outputTimestamp>2026-11-25T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
+    <!-- The release that brokers and commands report. The project's version stays, because builds of users depend on it. -->
+    <millrace.release>0.5.0</millrace.release>
+    <!-- The launcher and deploy/release.sh set the commit. -->
+    <millrace.commit/>
 
     <!-- Libraries -->
     <amqp-client.version>5.39.0</amqp-client.version>
@@ -638,9 +642,12 @@
           <configuration>
             <archive>
               <manifest>
-                <!-- A broker says its version. -->
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
+              <manifestEntries>
+                <!-- A broker reports this as its version. -->
+                <Implementation-Version>${millrace.release}</Implementation-Version>
+              </manifestEntries>
             </archive>
           </configuration>
         </plugin>

@@ -21,11 +21,25 @@ rm -f "$built"/*.jar
 version="$(sed -n 's:.*<version>\(.*\)</version>.*:\1:p' "$built/poms/millrace-bom.pom" | head -n 1)"
 date="$(sed -n 's:.*<project.build.outputTimestamp>\(.*\)</.*:\1:p' "$home/pom.xml")"
 
+# Releases 0.1 to 0.4 had only this version. Every artifact has it too, so that builds which depend on it keep working.
+FORMER_VERSION=0.1.0-SNAPSHOT
+
 put() { # ARTIFACT FILE SUFFIX
-    local folder="$out/io/millrace/$1/$version"
-    mkdir -p "$folder"
-    cp "$2" "$folder/$1-$version$3"
-    (cd "$folder" && sha1sum "$1-$version$3" | cut -d' ' -f1 >"$1-$version$3.sha1")
+    local each file
+    for each in "$version" "$FORMER_VERSION"; do
+        file="$out/io/millrace/$1/$each/$1-$each$3"
+        mkdir -p "${file%/*}"
+        if [ "$3" = .pom ]; then
+            sed "/<artifactId>millrace-/{n;s:<version>.*</version>:<version>$each</version>:;}" "$2" >"$file"
+        elif [ "$each" = "$version" ]; then
+            rm -f "$file"
+            cp "$2" "$file"
+        else
+            # An archive stores a hard link only once.
+            ln -f "$out/io/millrace/$1/$version/$1-$version$3" "$file"
+        fi
+        sha1sum <"$file" | cut -d' ' -f1 >"$file.sha1"
+    done
 }
 
 pack() { # FOLDER JAR

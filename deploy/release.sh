@@ -100,12 +100,14 @@ trap '[ -z "$broker" ] || kill -9 "$broker" 2>/dev/null || true; rm -rf "$work"'
 
 # Continues in a copy of the sources that has another version, in the build files and in the manual.
 use_version() { # VERSION
-    local copy="$work/sources" own
+    local copy="$work/sources" own commit
+    commit="$(git -C "$home" rev-parse --short=9 HEAD 2>/dev/null || true)"
     own="$(sed -n '/<version>/{s:.*<version>\(.*\)</version>.*:\1:p;q;}' "$home/pom.xml")"
     own="${own//./\\.}"
     mkdir "$copy"
     tar -C "$home" --exclude=.git --exclude=target --exclude=node_modules -cf - . | tar -C "$copy" -xf -
     find "$copy" -name pom.xml -exec sed -i "s:<version>$own</version>:<version>$1</version>:" {} +
+    sed -i -e "s:<millrace.release>[^<]*:<millrace.release>$1:" -e "s:<millrace.commit/>:<millrace.commit>$commit</millrace.commit>:" "$copy/pom.xml"
     find "$copy/README.md" "$copy/docs" -name '*.md' -exec sed -i -e "s/$own/$1/g" -e "s/${own/-/\~}/${1/-/\~}/g" {} +
     home="$copy" deploy="$copy/deploy"
     unset MILLRACE_NO_BUILD

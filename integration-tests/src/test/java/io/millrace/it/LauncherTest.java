@@ -265,7 +265,8 @@ class LauncherTest {
     @CsvSource({"200,128", "512,256", "1536,1024", "2048,1024", "8192,4096", "65536,16384"})
     void derivesTheHeapFromTheLimit(long limit, long heap) throws Exception {
         limitMemory(limit);
-        assertThat(launch(Map.of("MILLRACE_HEAP", ""), "broker")).contains("-Xmx" + heap + "m", "-Dmillrace.memory-limit-mib=" + limit);
+        assertThat(launch(Map.of("MILLRACE_HEAP", ""), "broker"))
+                .contains("-Xmx" + heap + "m", "-Dmillrace.memory-limit-mib=" + limit);
     }
 
     @Test

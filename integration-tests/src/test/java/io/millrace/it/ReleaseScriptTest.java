@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.testing.Prerequisites;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,24 +18,39 @@ class ReleaseScriptTest {
         mkdir -p docs examples deploy/{chart,conf,demo,docker,monitoring} integration-tests/clients proto/src/main/protobuf/millrace/{v1,backup}
         touch {README,CHANGELOG,CONTRIBUTING,SECURITY}.md LICENSE NOTICE deploy/chart/{Chart,values}.yaml deploy/conf/millrace.yaml
         cp "$0"/{release,maven}.sh deploy
-        echo '<version>0.1.0-SNAPSHOT</version>' >pom.xml
+        echo '<version>0.1.0-SNAPSHOT</version><millrace.release>0.5.0</millrace.release>' >pom.xml
         echo 'cd "$(dirname "$0")"; mkdir -p deploy/target/lib; touch deploy/target/lib/a.jar; echo millrace 1' >millrace
         echo 'echo "[ERROR] $(cat pom.xml)"; exit 1' >mvnw
         chmod +x millrace mvnw
         deploy/release.sh --no-try "$1"
         """;
 
+    /** Maven and the JDK's tools are scripts that write the files which the repository needs. */
+    private static final String REPOSITORY = """
+        mkdir -p deploy/maven/target/poms jdk/bin {client-sdk,test-kit,spring-boot-starter}/{target,src/main/java/io}
+        mkdir -p proto/src/main/java/io/millrace/{common,error,management,record,time}
+        touch pom.xml {client-sdk,test-kit,spring-boot-starter}/target/{classpath.txt,millrace-spring-boot-starter-1.jar} jdk/bin/javadoc
+        for pom in "$0"/maven/src/*.pom; do
+            sed "s/[$]{\\(project\\|slf4j\\).version}/$1/" "$pom" >"deploy/maven/target/poms/${pom##*/}"
+        done
+        cp "$0"/maven.sh deploy
+        echo 'echo classes | tee deploy/maven/target/millrace-{client-sdk,test-kit}.jar' >mvnw
+        echo 'touch "$5"' >jdk/bin/jar
+        chmod +x mvnw jdk/bin/*
+        JAVA_HOME="$PWD/jdk" deploy/maven.sh repository
+        """;
+
     @TempDir
     Path directory;
 
     private String release(String version, int exitCode) throws Exception {
+        return run(PROJECT, version, exitCode);
+    }
+
+    private String run(String script, String version, int exitCode) throws Exception {
         Path log = directory.resolve("release.log");
         ProcessBuilder builder = new ProcessBuilder(
-                        "bash",
-                        "-ec",
-                        PROJECT,
-                        Path.of("../deploy").toRealPath().toString(),
-                        version)
+                        "bash", "-ec", script, Path.of("../deploy").toRealPath().toString(), version)
                 .directory(Files.createDirectory(directory.resolve("project")).toFile())
                 .redirectError(log.toFile());
         builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
@@ -47,8 +63,29 @@ class ReleaseScriptTest {
     @Test
     void buildsACopyWithTheVersionAndShowsWhyMavenFailed() throws Exception {
         Prerequisites.require(Files.exists(Path.of("/proc/self")), "The release needs GNU's tools");
-        assertThat(release("v1.2.0-rc.1", 1)).contains("[ERROR] <version>1.2.0-rc.1</version>", "maven.sh");
+        assertThat(release("v1.2.0-rc.1", 1))
+                .contains("[ERROR] <version>1.2.0-rc.1</version><millrace.release>1.2.0-rc.1<", "maven.sh");
         assertThat(directory.resolve("project/pom.xml")).content().contains("0.1.0-SNAPSHOT");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1.2.0", "0.1.0-SNAPSHOT"})
+    void theArtifactsOfANumberedReleaseHaveTheFormerVersionToo(String version) throws Exception {
+        Prerequisites.require(Files.exists(Path.of("/proc/self")), "The release needs GNU's tools");
+        run(REPOSITORY, "1.2.0", 0);
+
+        Path group = directory.resolve("project/repository/io/millrace");
+        for (String name : List.of("bom", "client-sdk", "spring-boot-starter", "test-kit")) {
+            assertThat(group.resolve("millrace-" + name + "/" + version + "/millrace-" + name + "-" + version + ".pom"))
+                    .content()
+                    .containsIgnoringWhitespaces("millrace-client-sdk</artifactId><version>" + version + "<");
+        }
+        Path kit = group.resolve("millrace-test-kit/" + version);
+        assertThat(kit.resolve("millrace-test-kit-" + version + ".jar")).hasContent("classes");
+        assertThat(kit.resolve("millrace-test-kit-" + version + ".pom"))
+                .as("a library that happens to have the version of the release")
+                .content()
+                .containsIgnoringWhitespaces("slf4j-api</artifactId><version>1.2.0<");
     }
 
     @ParameterizedTest

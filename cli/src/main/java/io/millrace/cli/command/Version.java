@@ -10,7 +10,12 @@ import picocli.CommandLine.IVersionProvider;
 public final class Version implements IVersionProvider {
     private static final String RESOURCE = "/io/millrace/cli/version.properties";
 
-    public static String number() {
+    /** Returns the release, which brokers of this build report too. */
+    public static String release() {
+        return property("release");
+    }
+
+    private static String property(String name) {
         Properties properties = new Properties();
         try (InputStream in = Version.class.getResourceAsStream(RESOURCE)) {
             if (in == null) {
@@ -20,15 +25,18 @@ public final class Version implements IVersionProvider {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return properties.getProperty("version", "unknown");
+        return properties.getProperty(name, "unknown");
     }
 
+    /** Scripts derive the names of files from the first line, so it has the version of the Maven artifacts. */
     @Override
     public String[] getVersion() {
+        String commit = property("commit");
         return new String[] {
-            "millrace " + number(),
+            "millrace " + property("version"),
             "Java " + Runtime.version() + " (" + System.getProperty("java.vm.name") + ", "
-                    + System.getProperty("os.name") + " " + System.getProperty("os.arch") + ")"
+                    + System.getProperty("os.name") + " " + System.getProperty("os.arch") + ")",
+            "Release " + release() + (commit.isEmpty() ? "" : " (commit " + commit + ")")
         };
     }
 }

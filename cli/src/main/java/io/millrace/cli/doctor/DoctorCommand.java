@@ -138,7 +138,7 @@ public final class DoctorCommand extends TerminalCommand {
                     .map(broker -> look(broker, cluster.id()))
                     .forEach(looks::add);
         }
-        List<Finding> findings = new ArrayList<>(Brokers.judge(looks, Version.number()));
+        List<Finding> findings = new ArrayList<>(Brokers.judge(looks, Version.release()));
         if (!target.forward()) {
             findings.addAll(KafkaAddresses.look(cluster, PATIENCE));
         }

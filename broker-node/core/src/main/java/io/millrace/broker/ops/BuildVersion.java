@@ -4,7 +4,7 @@ package io.millrace.broker.ops;
 public final class BuildVersion {
     private BuildVersion() {}
 
-    /** Returns the version from the jar's manifest; without a jar, "development". */
+    /** Returns the release from the jar's manifest; without a jar, "development". */
     public static String text() {
         String version = BuildVersion.class.getPackage().getImplementationVersion();
         return version == null ? "development" : version;
