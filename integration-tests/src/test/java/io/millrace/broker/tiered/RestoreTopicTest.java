@@ -1,5 +1,9 @@
 package io.millrace.broker.tiered;
 
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.clean.Erasures;
+import io.millrace.replication.clean.Erasure.Target;
+import io.millrace.v1.ErasureProgress;
 import static io.millrace.broker.fixture.TextRecords.committed;
 import static io.millrace.broker.fixture.TextRecords.record;
 import static io.millrace.broker.tiered.ExampleCluster.SOON;
@@ -339,6 +343,91 @@ class RestoreTopicTest {
     }
 
     @Test
+    void anErasureCountsForAFormerRepository() {
+        backUpWithCustomer();
+        client.admin().eraseKey("orders", CUSTOMER, progress -> {});
+        Restore former = COPY.from(repository().id());
+        backups.initRepository();
+
+        assertRefused(() -> backups.plan(former), ErrorCode.INVALID_REQUEST, "--with-erased-records");
+
+        backUp();
+        Restore afterErasure = COPY.from(repository().id());
+        backups.initRepository();
+        assertThat(backups.plan(afterErasure).warnings()).noneMatch(one -> one.contains("were erased"));
+    }
+
+    @Test
+    void thePlanForALostClusterSaysFromWhenOnErasuresAreUnknown() {
+        Instant first = backUpWithCustomer();
+        Instant newest = backUp();
+        String source = repository().id();
+        Restore lost = COPY.from(source);
+        client.admin().eraseKey("orders", CUSTOMER, progress -> {});
+        stop();
+        start("other", Time.system());
+
+        for (Restore restore : List.of(lost, lost.at(first))) {
+            assertThat(backups.plan(restore).warnings())
+                    .singleElement()
+                    .asString()
+                    .contains("Repeat the erasures that ended after " + newest);
+        }
+
+        restore(backups, Restore.topic("orders", "orders").from(source));
+        client.admin().eraseKey("orders", CUSTOMER, progress -> {});
+        assertRefused(() -> backups.plan(lost), ErrorCode.INVALID_REQUEST, "--with-erased-records");
+    }
+
+    @Test
+    void anInterruptedErasureCountsForTheRestorePointsBeforeAndDuringIt() {
+        client.admin().createTopic(NewTopic.of("people", 3));
+        Restore people = Restore.topic("people", "copy");
+        List<Instant> points = new ArrayList<>(List.of(backUp()));
+        Erasures.Listener interrupting = new Erasures.Listener() {
+ private int partitionsDone;
+
+            @Override
+            public void progress(ErasureProgress progress) {
+                partitionsDone = progress.getPartitionsDone();
+                if (partitionsDone == 0) {
+                    points.add(backUp());
+                }
+            }
+
+            @Override
+            public boolean isCancelled() {
+                return partitionsDone > 0;
+            }
+
+            @Override
+            public void awaitCancellation(Duration timeout) {}
+        };
+        var core = broker.broker.core();
+        var topic = core.partitions().topic(Caller.BROKER, "people");
+
+        assertThatThrownBy(() ->
+                        core.erasures().run(Caller.BROKER, topic, List.of(0, 1, 2), Target.key(CUSTOMER), interrupting))
+                .hasMessageContaining("interrupted");
+
+        for (Instant point : points) {
+            assertRefused(() -> backups.plan(people.at(point)), ErrorCode.INVALID_REQUEST, "--with-erased-records");
+        }
+    }
+
+    @Test
+    void warnsOfAnErasureFromACopyThatWasDeleted() {
+        restore(backups, COPY.at(backUpWithCustomer()));
+        client.admin().eraseKey("copy", CUSTOMER, progress -> {});
+        client.admin().deleteTopic("copy");
+
+        assertThat(backups.plan(Restore.topic("orders", "again")).warnings())
+                .singleElement()
+                .asString()
+                .contains("has since been deleted");
+    }
+
+    @Test
     void aDamagedRestorePointBlocksNoEarlierOne() throws IOException {
         Instant beforeErasure = backUpWithCustomer();
         client.admin().eraseKey("orders", CUSTOMER, progress -> {});
@@ -369,7 +458,10 @@ class RestoreTopicTest {
         stop();
         start("other", Time.system());
 
-        assertThat(restore(backups, COPY).warnings()).singleElement().asString().contains("lacks repository.json");
+        assertThat(restore(backups, COPY).warnings())
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("Repeat the erasures"),
+                        second -> assertThat(second).contains("lacks repository.json"));
 
         assertThat(committed(client, "copy")).containsExactly("a");
         stop();

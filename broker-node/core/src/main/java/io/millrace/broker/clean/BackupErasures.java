@@ -1,5 +1,7 @@
 package io.millrace.broker.clean;
 
+import io.millrace.broker.metadata.backup.BackupState;
+import io.millrace.broker.metadata.backup.ErasedTopics;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
@@ -33,6 +35,22 @@ public final class BackupErasures {
     }
 
     /**
+     * Records a running erasure, unless it is recorded for the last backup that began. To be called before and after each
+     * step, so that restores and cleanups also know of an erasure that is interrupted.
+     */
+    void erasing(Topic topic) {
+        BackupState state = metadata.image().backups();
+        ErasedTopics.Erasure recorded = state.erasures().of(topic.id());
+        if (state.lastNumber() > 0 && (recorded == null || recorded.backup() < state.lastNumber())) {
+            record(topic);
+        }
+    }
+
+    private void record(Topic topic) {
+        metadata.changeBackups(BackupCommand.newBuilder().setErasedTopic(IdBytes.of(topic.id())));
+    }
+
+    /**
      * Records that the packs written so far may contain erased records of a topic. The next backups replace these packs.
      * To be called when no shard has the records any more.
      *
@@ -44,7 +62,7 @@ public final class BackupErasures {
                 || metadata.scale().confirmedImage().backups().repositories().isEmpty()) {
             return null;
         }
-        metadata.changeBackups(BackupCommand.newBuilder().setErasedTopic(IdBytes.of(topic.id())));
+        record(topic);
         return hasLeftStore.getAsBoolean() ? null : copies.get();
     }
 }

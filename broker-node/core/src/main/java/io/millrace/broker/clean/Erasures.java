@@ -194,8 +194,7 @@ public record Erasures(
         long bytes = 0;
         while (end < 0 || next < end) {
             checkNotCancelled(topic, listener);
-            EraseStepResponse part = step(
-                    new PartitionId(topic.id(), number), request.setFrom(next).setEnd(end));
+            EraseStepResponse part = step(topic, number, request.setFrom(next).setEnd(end));
             next = part.getNext();
             end = part.getEnd();
             records += part.getRecords();
@@ -214,7 +213,17 @@ public record Erasures(
                 .build();
     }
 
-    private EraseStepResponse step(PartitionId partition, EraseStepRequest.Builder request) {
+    /** A step that fails may have erased records too, and a backup may have begun during it. */
+    private EraseStepResponse step(Topic topic, int number, EraseStepRequest.Builder request) {
+        backups.erasing(topic);
+        try {
+            return callLeader(new PartitionId(topic.id(), number), request);
+        } finally {
+            backups.erasing(topic);
+        }
+    }
+
+    private EraseStepResponse callLeader(PartitionId partition, EraseStepRequest.Builder request) {
         Router router = commands.router();
         return router.await(
                 router.deadline(CALL),

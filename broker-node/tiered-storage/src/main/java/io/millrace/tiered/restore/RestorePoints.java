@@ -103,8 +103,8 @@ record RestorePoints(Repositories repositories) {
     /** @param ownImage this cluster's metadata, which may be newer than its newest restore point */
     LaterErasures erasuresAfter(RestorePoint point, ClusterImage ownImage) {
         return repositories.isCurrent(point.repository())
-                ? new LaterErasures(point, ownImage, List.of())
-                : LaterErasures.read(point);
+                ? LaterErasures.own(point, ownImage)
+                : LaterErasures.read(point, ownImage);
     }
 
     private static RestorePoint read(Repository repository, ManifestId id) {
