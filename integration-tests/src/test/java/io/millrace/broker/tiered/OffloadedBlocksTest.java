@@ -240,6 +240,39 @@ final class OffloadedBlocksTest {
         assertThat(ahead).hasSize(2);
     }
 
+    @Test
+    void verificationsRepeatFailedRequests() {
+        broker.createTopic("orders", 1);
+        for (int i = 0; i < 3; i++) {
+            publish(broker, "orders", "key", "record");
+            backUp(broker);
+        }
+        var metadata = broker.broker.core().metadata();
+        FaultyStore faults = new FaultyStore(store.faults);
+        Repositories repositories = new Repositories(faults, store.root.toString(), metadata::image);
+        OverlappedReads reads = new OverlappedReads((bytes, read) -> true);
+        List<FaultyStore.Rule> rules = new ArrayList<>(List.of(
+                faults.fail(FaultyStore.Operation.LIST, "/packs/", 1),
+                faults.fail(FaultyStore.Operation.GET, "/packs/", 1),
+                faults.fail(FaultyStore.Operation.GET, "repository.json", 1)));
+
+        Verifications backups = new Verifications(metadata, repositories, reads, InstantSource.system());
+        var verified = backups.verify("", null, 0, (bytes, total) -> {});
+        assertThat(verified.getRecords()).isEqualTo(3);
+        assertThat(verified.getDamagedRanges()).isZero();
+
+        var shard = place("orders").shard();
+        for (ExtentRow block : blocks("orders")) {
+            String pack = Repositories.objectId(block.location().pack()).toString();
+            rules.add(faults.fail(FaultyStore.Operation.GET, pack, 1));
+            rules.add(faults.fail(FaultyStore.Operation.HEAD, pack, 1));
+        }
+        BlockVerification deep = new BlockVerification(StoredBlocks.of(repositories), reads);
+        deep.run(shard, shard.table().all().toList(), true, bytes -> true, damage -> {});
+        assertThat(deep.damagedBlocks()).isZero();
+        assertThat(rules).allMatch(rule -> rule.hits() == 1);
+    }
+
     private void flipBit(Repository repository, String topic, int positionInBlock) throws IOException {
         var location = blocks(topic).get(0).location();
         Path pack = store.root.resolve(repository.packKey(Repositories.objectId(location.pack())));

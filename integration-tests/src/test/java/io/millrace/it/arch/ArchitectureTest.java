@@ -499,6 +499,7 @@ class ArchitectureTest {
         "QueueDrain", // polls the leaders of other shards, which send no event
         "ClusterCanStopCommand", // polls the cluster
         "SecondTry", // backs off before a retry
+        "JobRetries", // backs off before a retry
         "FollowerAppender", // backs off before a retry; otherwise it is unparked by events
         "ApplyRuns", // lets committed entries accumulate on a follower
         "SenderMailbox", // is unparked by events

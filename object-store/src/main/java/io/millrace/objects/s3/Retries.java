@@ -1,9 +1,13 @@
 package io.millrace.objects.s3;
 
+import java.io.EOFException;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.Set;
+import org.apache.hc.core5.http.ConnectionClosedException;
+import org.apache.hc.core5.http.MalformedChunkCodingException;
 import org.apache.hc.core5.http.NoHttpResponseException;
+import org.apache.hc.core5.http.TruncatedChunkException;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.retries.DefaultRetryStrategy;
 import software.amazon.awssdk.retries.api.BackoffStrategy;
@@ -11,7 +15,7 @@ import software.amazon.awssdk.retries.api.RetryStrategy;
 
 /**
  * Decides which requests are repeated, and when. In normal operation, S3 throttles or fails some requests, or closes a
- * pooled connection. Other failures are left to the caller, so that it notices an outage at once.
+ * connection, also within a response. Other failures are left to the caller, so that it notices an outage at once.
  */
 final class Retries {
     static final int ATTEMPTS = 4;
@@ -21,6 +25,14 @@ final class Retries {
     private static final Duration MAX_DELAY = Duration.ofSeconds(4);
     private static final Set<Integer> TRANSIENT_STATUSES = Set.of(500, 502, 503, 504);
     private static final Set<String> FAILED_TRANSFERS = Set.of("BadDigest", "IncompleteBody", "RequestTimeout");
+
+    private static final Set<Class<?>> CLOSED = Set.of(
+            SocketException.class,
+            NoHttpResponseException.class,
+            ConnectionClosedException.class,
+            TruncatedChunkException.class,
+            MalformedChunkCodingException.class,
+            EOFException.class);
 
     private Retries() {}
 
@@ -48,7 +60,11 @@ final class Retries {
 
     /** The subclasses of SocketException mean that no connection was established. */
     private static boolean isClosed(Throwable failure) {
-        Throwable cause = failure.getCause();
-        return cause instanceof NoHttpResponseException || (cause != null && cause.getClass() == SocketException.class);
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (CLOSED.contains(cause.getClass())) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -1,5 +1,6 @@
 package io.millrace.objects.s3;
 
+import java.io.EOFException;
 import io.millrace.common.Digests;
 import io.millrace.objects.store.Keys;
 import io.millrace.objects.store.ObjectStore;
@@ -129,7 +130,7 @@ public final class S3Store implements ObjectStore {
     }
 
     private static IOException closedEarly() {
-        return new IOException("the connection was closed before the end of the object");
+        return new EOFException("the connection was closed before the end of the object");
     }
 
     /** Uses a listing, because the response to HEAD does not tell a missing key from a missing bucket. */

@@ -1,5 +1,6 @@
 package io.millrace.objects.s3;
 
+import com.sun.net.httpserver.HttpHandler;
 import static io.millrace.objects.s3.MockS3.error;
 import static io.millrace.objects.s3.MockS3.response;
 import static io.millrace.objects.store.StoreAssertions.assertFails;
@@ -172,15 +173,32 @@ class S3StoreTest extends ObjectStoreContract {
         }
     }
 
-    @Test
-    void aBrokenResponseIsNoDamage() {
-        server.script.add(exchange -> {
+    /** @param length that the response announces; 0: it is chunked, and ends properly but early */
+    private static HttpHandler cutResponse(int length) {
+        return exchange -> {
             exchange.getResponseHeaders().set("Content-Range", "bytes 0-9/10");
-            exchange.sendResponseHeaders(206, 10);
-            exchange.getResponseBody().write(new byte[4]);
+            exchange.sendResponseHeaders(200, length);
+            exchange.getResponseBody().write("<Lis".getBytes(UTF_8));
             exchange.getResponseBody().flush();
             throw new IOException("closes the connection");
-        });
+        };
+    }
+
+    @Test
+    void repeatsARequestWhoseResponseWasCut() {
+        store.put("a/b", text("0123456789"));
+
+        server.script.addAll(List.of(cutResponse(10), cutResponse(0)));
+        assertThat(store.get("a/b", 0, 10)).asString(UTF_8).isEqualTo("0123456789");
+        server.script.add(cutResponse(10));
+        assertThat(store.get("a/b", 100)).asString(UTF_8).isEqualTo("0123456789");
+        server.script.add(cutResponse(10));
+        assertThat(store.page("a", "")).hasSize(1);
+    }
+
+    @Test
+    void aBrokenResponseIsNoDamage() {
+        server.script.addAll(Collections.nCopies(Retries.ATTEMPTS, cutResponse(10)));
         assertFails(Kind.UNAVAILABLE, "Cannot read a/b", () -> store.get("a/b", 0, 10));
 
         server.script.add(response(200, "all"));

@@ -161,6 +161,21 @@ final class OffloadedReadTest {
     }
 
     @Test
+    void anErasureOutlastsFailedLoadsButNoLaterOneWaitsForAnOutage() {
+        shard.blockCommands().evict(List.of(upload(P0), upload(P0)));
+        store.failedLoads = 100;
+        failure(() -> erase("k1"));
+        store.failedLoads = 1;
+        assertThat(failure(() -> erase("k1"))).hasMessageContaining("timed out");
+        assertThat(erase("k1").records()).isOne();
+
+        store.failedLoads = 3;
+
+        assertThat(erase("k7").records()).isOne();
+        assertThat(store.failedLoads).isZero();
+    }
+
+    @Test
     void aBrokerWithoutAnObjectStoreNamesTheSetting() {
         shard.blockCommands().evict(List.of(upload(P0)));
         shard.blockLoader().readFrom(() -> BlockSource.NONE);
@@ -363,6 +378,8 @@ final class OffloadedReadTest {
         final Set<ExtentRow> loaded = new HashSet<>();
         List<ExtentRow> readAhead = List.of();
 
+        int failedLoads;
+
         @Nullable
         String outage;
 
@@ -386,6 +403,10 @@ final class OffloadedReadTest {
 
         @Override
         public @Nullable BlockPendingException request(ExtentRow block) {
+            if (failedLoads > 0) {
+                failedLoads--;
+                return new BlockPendingException(CompletableFuture.completedFuture(true), "timed out");
+            }
             return outage != null || loaded.add(block)
                     ? new BlockPendingException(CompletableFuture.completedFuture(true), outage)
                     : null;

@@ -12,6 +12,7 @@ import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Partition;
 import io.millrace.storage.PackId;
 import io.millrace.storage.index.ExtentRow;
+import io.millrace.tiered.repository.JobRetries;
 import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.PackState;
 import java.util.HashMap;
@@ -61,11 +62,13 @@ public final class BlockVerification implements BlockCheck {
         private final Shard shard;
         private final ScanVisitor pace;
         private final Consumer<DamagedRun> damaged;
+        private final JobRetries retries;
 
         Run(Shard shard, ScanVisitor pace, Consumer<DamagedRun> damaged) {
             this.shard = shard;
             this.pace = pace;
             this.damaged = damaged;
+            this.retries = JobRetries.whileWanted(() -> pace.next(0));
         }
 
         void compareSizes(List<Partition> partitions) {
@@ -119,8 +122,8 @@ public final class BlockVerification implements BlockCheck {
             Map<PackId, String> indexes = new HashMap<>();
             for (Partition partition : partitions) {
                 List<ExtentRow> blocks = shard.blockIndex().all(partition.handle());
-                Iterator<Optional<Damage>> results =
-                        reads.map(blocks, ExtentRow::length, block -> Optional.ofNullable(readBack.damage(block)));
+                Iterator<Optional<Damage>> results = reads.map(
+                        blocks, ExtentRow::length, block -> Optional.ofNullable(readBack.damage(block)), retries);
                 for (ExtentRow block : blocks) {
                     if (!pace.next(block.length())) {
                         return;
@@ -129,7 +132,7 @@ public final class BlockVerification implements BlockCheck {
                     if (damage == null) {
                         String reason = indexes.computeIfAbsent(
                                 block.location().pack(),
-                                pack -> Objects.requireNonNullElse(store.indexDamage(pack), ""));
+                                pack -> retries.run(() -> Objects.requireNonNullElse(store.indexDamage(pack), "")));
                         damage = reason.isEmpty()
                                 ? null
                                 : new Damage(

@@ -36,6 +36,11 @@ public record OverlappedReads(Admission admission) {
      * @param read may still run after the iterator is abandoned. Its result must not keep the bytes
      */
     public <I, R> Iterator<R> map(List<I> items, ToLongFunction<I> bytes, Function<I, R> read) {
+        return map(items, bytes, read, JobRetries.none());
+    }
+
+    /** The same, but the job's own thread repeats a read that has failed, so no borrowed thread or memory waits. */
+    public <I, R> Iterator<R> map(List<I> items, ToLongFunction<I> bytes, Function<I, R> read, JobRetries retries) {
         return new AbstractIterator<>() {
             private final Queue<FutureTask<R>> started = new ArrayDeque<>();
             private int next;
@@ -50,7 +55,11 @@ public record OverlappedReads(Admission admission) {
                     }
                     started.add(task);
                 }
-                return started.isEmpty() ? endOfData() : result(started.remove());
+                if (started.isEmpty()) {
+                    return endOfData();
+                }
+                I oldest = items.get(next - started.size());
+                return retries.run(() -> result(started.remove()), () -> read.apply(oldest));
             }
         };
     }

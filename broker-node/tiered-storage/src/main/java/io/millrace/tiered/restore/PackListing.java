@@ -29,7 +29,7 @@ final class PackListing {
     private final Map<Integer, Map<ObjectId, Long>> sizes = new HashMap<>();
     private final Map<PackId, PackDamage> damage = new HashMap<>();
     private final Set<ObjectId> archived = new HashSet<>();
-    private final List<String> withoutDescription = new ArrayList<>();
+    private final Set<String> withoutDescription = new TreeSet<>();
 
     /** The keys of the archived packs among those of the checked blocks. */
     private final NavigableSet<String> neededArchives = new TreeSet<>();

@@ -16,6 +16,7 @@ import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.storage.PackId;
 import io.millrace.tiered.gc.PackUsage;
+import io.millrace.tiered.repository.JobRetries;
 import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.v1.RestoreSummary;
@@ -79,24 +80,25 @@ public final class Verifications {
         return running.run(() -> {
             RestoreRequest request = new RestoreRequest(repository, at, null, false, false);
             RestorePoints points = new RestorePoints(repositories);
+            Job job = new Job(PackUsage::packs, listener, true);
             boolean hasOwn = metadata.image().backups().lastNumber() > 0;
             if (repository.isEmpty() ? !hasOwn : !points.meansOwn(request)) {
                 RestorePoint point = points.choose(request);
                 List<String> warnings =
                         at == null ? points.unfinishedAfter(point).stream().toList() : List.of();
-                return read(point, warnings, PackUsage::packs, listener).plan();
+                return read(point, warnings, job).plan();
             }
             return at == null
-                    ? verifyNewest(written, PackUsage::packs, listener)
-                    : read(RestorePoints.require(repositories.current(), at), List.of(), PackUsage::packs, listener)
+                    ? verifyNewest(written, job)
+                    : read(RestorePoints.require(repositories.current(), at), List.of(), job)
                             .plan();
         });
     }
 
     /** Verifies the cluster's newest restore point, with a bounded sample of its packs and of those that were damaged. */
     public void sample(long written, RandomGenerator random, Listener listener) {
-        var unused = running.run(() -> verifyNewest(
-                written, usage -> sample(usage, metadata.image().backups().damagedPacks(), random), listener));
+        Job job = new Job(usage -> sample(usage, metadata.image().backups().damagedPacks(), random), listener, false);
+        var unused = running.run(() -> verifyNewest(written, job));
     }
 
     /** Includes the oldest pack, which a lifecycle rule would affect first, and the newest, which shows corrupted uploads. */
@@ -126,22 +128,50 @@ public final class Verifications {
 
     private record Result(RestoreSummary plan, PackUsage usage, Set<PackId> checked, Set<PackId> damaged) {}
 
-    private Result read(
-            RestorePoint point, List<String> warnings, Function<PackUsage, Set<PackId>> choice, Listener listener) {
-        PackUsage usage = PackUsage.read(point.repository(), point.manifest(), () -> listener.checked(0, 0));
+    /** One verification, with its progress. */
+    private static final class Job {
+        private final Function<PackUsage, Set<PackId>> choice;
+        private final Listener listener;
+        private final JobRetries retries;
+        private long checkedBytes;
+        private long totalBytes;
+
+        /** @param isLong whether to repeat failed steps. A sample is repeated as a whole, and the status shows its error */
+        Job(Function<PackUsage, Set<PackId>> choice, Listener listener, boolean isLong) {
+            this.choice = choice;
+            this.listener = listener;
+            this.retries = isLong
+                    ? JobRetries.whileWanted(() -> {
+                        report();
+                        return true;
+                    })
+                    : JobRetries.none();
+        }
+
+        void report() {
+            listener.checked(checkedBytes, totalBytes);
+        }
+    }
+
+    private Result read(RestorePoint point, List<String> warnings, Job job) {
+        JobRetries retries = job.retries;
+        PackUsage usage = retries.run(() -> PackUsage.read(point.repository(), point.manifest(), job::report));
         PackListing packs = new PackListing(point);
-        Set<PackId> chosen = choice.apply(usage);
+        Set<PackId> chosen = job.choice.apply(usage);
         Set<PackId> damaged = new HashSet<>();
-        long total = usage.bytes(chosen::contains);
-        long checked = 0;
+        job.totalBytes = usage.bytes(chosen::contains);
         for (PackId pack : chosen) {
             PackUsage.Live blocks = Objects.requireNonNull(usage.of(pack));
-            if (!packs.read(pack, blocks, reads)) {
+            if (!retries.run(() -> packs.read(pack, blocks, reads))) {
                 damaged.add(pack);
             }
-            checked += blocks.bytes();
-            listener.checked(checked, total);
+            job.checkedBytes += blocks.bytes();
+            job.report();
         }
+        return new Result(retries.run(() -> summary(point, packs, warnings)), usage, chosen, damaged);
+    }
+
+    private static RestoreSummary summary(RestorePoint point, PackListing packs, List<String> warnings) {
         RestoreSummary plan = Inventory.of(
                         point, new RestoreMapping(point.image(), RestoreRow.getDefaultInstance()), packs)
                 .plan(
@@ -149,7 +179,7 @@ public final class Verifications {
                         Stream.concat(warnings.stream(), descriptionDamage(point.repository()).stream())
                                 .toList());
         requireKept(point.repository(), point.manifest().id());
-        return new Result(plan, usage, chosen, damaged);
+        return plan;
     }
 
     /** The {@link PackListing} reports a missing description. */
@@ -176,7 +206,7 @@ public final class Verifications {
         }
     }
 
-    private RestoreSummary verifyNewest(long written, Function<PackUsage, Set<PackId>> choice, Listener listener) {
+    private RestoreSummary verifyNewest(long written, Job job) {
         BackupState before = metadata.image().backups();
         Repository repository = repositories.get(before.current());
         BackupCommand.Verified.Builder verified =
@@ -194,7 +224,7 @@ public final class Verifications {
         BackupRow.Verification.Builder row = verified.getVerificationBuilder().setRestorePoint(newest.number());
         Result result;
         try {
-            result = read(RestorePoint.read(repository, newest), List.of(), choice, listener);
+            result = read(RestorePoint.read(repository, newest), List.of(), job);
         } catch (ObjectStoreException e) {
             if (e.isLoss()) {
                 requireKept(repository, newest);

@@ -14,13 +14,19 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A shard's access to the bytes of its offloaded rows. Thread safe; only {@link #awaiting} blocks. */
+/** A shard's access to the bytes of its offloaded rows. Thread safe; only {@link #awaiting} and {@link #retrying} block. */
 public final class OffloadedBlocks {
     private static final int READ_AHEAD_BYTES = 16 << 20;
     private static final int READ_AHEAD_BLOCKS = 64;
 
+    /** Each waits for up to a second. */
+    private static final int OUTAGE_RETRIES = 8;
+
     private final LongSupplier nanoTime;
     private volatile Supplier<BlockSource> source = () -> BlockSource.NONE;
+
+    /** Whether the last call of {@link #retrying} has failed. */
+    private volatile boolean hasFailed;
 
     public OffloadedBlocks(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
@@ -76,13 +82,37 @@ public final class OffloadedBlocks {
      * timeout, and at once during an outage.
      */
     public <T> T awaiting(Duration timeout, Supplier<T> read) {
+        return awaiting(timeout, 0, read);
+    }
+
+    /**
+     * As {@link #awaiting}, for a long job that one failed load must not end. Only the first job that meets an outage
+     * waits for it, so that jobs with local records are not delayed again and again.
+     */
+    public <T> T retrying(Duration timeout, Supplier<T> read) {
+        int retries = hasFailed ? 0 : OUTAGE_RETRIES;
+        try {
+            T result = awaiting(timeout, retries, read);
+            hasFailed = false;
+            return result;
+        } catch (FaultException e) {
+            hasFailed = true;
+            throw e;
+        }
+    }
+
+    private <T> T awaiting(Duration timeout, int outageRetries, Supplier<T> read) {
         long deadline = nanoTime.getAsLong() + timeout.toNanos();
+        int outages = 0;
         while (true) {
             try {
                 return read.get();
             } catch (FaultException e) {
                 BlockPendingException pending = BlockPendingException.of(e);
-                if (pending == null || pending.isOutage() || nanoTime.getAsLong() - deadline >= 0 || !await(pending)) {
+                if (pending == null
+                        || (pending.isOutage() && ++outages > outageRetries)
+                        || nanoTime.getAsLong() - deadline >= 0
+                        || !await(pending)) {
                     throw e;
                 }
             }

@@ -144,7 +144,7 @@ public record StoredBatches(
      */
     public ByteBuffer verified(PartitionId id, ExtentRow row, List<EpochStart> epochs) {
         ExtentReader reader = row.isOffloaded()
-                ? new ExtentReader(offloaded.awaiting(BLOCK_WAIT, () -> block(id, row)), row, epochs)
+                ? new ExtentReader(offloaded.retrying(BLOCK_WAIT, () -> block(id, row)), row, epochs)
                 : new ExtentReader(source, row, epochs);
         ByteBuffer batches = ByteBuffer.allocate(row.length());
         try {
