@@ -1,9 +1,5 @@
 package io.millrace.broker.tiered;
 
-import io.millrace.broker.access.Caller;
-import io.millrace.broker.clean.Erasures;
-import io.millrace.replication.clean.Erasure.Target;
-import io.millrace.v1.ErasureProgress;
 import static io.millrace.broker.fixture.TextRecords.committed;
 import static io.millrace.broker.fixture.TextRecords.record;
 import static io.millrace.broker.tiered.ExampleCluster.SOON;
@@ -18,6 +14,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.millrace.backup.v1.SnapshotEntry;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.clean.Erasures;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.client.Backups;
 import io.millrace.client.Consumer;
@@ -38,11 +36,14 @@ import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.format.SnapshotWriter;
+import io.millrace.objects.store.DeletedObjects;
 import io.millrace.objects.store.DirectoryStore;
+import io.millrace.replication.clean.Erasure.Target;
 import io.millrace.replication.state.snapshot.SnapshotMerge;
 import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
 import io.millrace.v1.DeleteTopicRequest;
+import io.millrace.v1.ErasureProgress;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -343,6 +344,18 @@ class RestoreTopicTest {
     }
 
     @Test
+    void aReceiptIncludesWhatTheBucketKeeps() {
+        Instant before = backUpWithCustomer();
+        faults.keepDeleted(new DeletedObjects(Duration.ofDays(30), List.of("a lock")));
+
+        var copies = Objects.requireNonNull(
+                client.admin().eraseKey("orders", CUSTOMER, progress -> {}).backups());
+
+        assertThat(copies.keptBy()).containsExactly("a lock");
+        assertThat(copies.until()).isAfter(before.plus(Duration.ofDays(37)));
+    }
+
+    @Test
     void anErasureCountsForAFormerRepository() {
         backUpWithCustomer();
         client.admin().eraseKey("orders", CUSTOMER, progress -> {});
@@ -385,7 +398,7 @@ class RestoreTopicTest {
         Restore people = Restore.topic("people", "copy");
         List<Instant> points = new ArrayList<>(List.of(backUp()));
         Erasures.Listener interrupting = new Erasures.Listener() {
- private int partitionsDone;
+            private int partitionsDone;
 
             @Override
             public void progress(ErasureProgress progress) {

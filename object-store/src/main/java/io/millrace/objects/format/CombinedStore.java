@@ -1,5 +1,6 @@
 package io.millrace.objects.format;
 
+import io.millrace.objects.store.DeletedObjects;
 import io.millrace.objects.store.ObjectStore;
 import io.millrace.objects.store.ObjectStoreException;
 import java.nio.ByteBuffer;
@@ -93,6 +94,11 @@ public final class CombinedStore implements ObjectStore {
     @Override
     public List<String> warnings() {
         return own.warnings();
+    }
+
+    @Override
+    public DeletedObjects deletedObjects() {
+        return own.deletedObjects();
     }
 
     @Override

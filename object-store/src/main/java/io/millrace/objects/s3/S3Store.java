@@ -1,12 +1,13 @@
 package io.millrace.objects.s3;
 
-import java.io.EOFException;
 import io.millrace.common.Digests;
+import io.millrace.objects.store.DeletedObjects;
 import io.millrace.objects.store.Keys;
 import io.millrace.objects.store.ObjectStore;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.objects.store.ObjectStoreException.Kind;
 import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -222,7 +223,16 @@ public final class S3Store implements ObjectStore {
 
     @Override
     public List<String> warnings() {
-        return call("read", "the settings", new BucketWarnings(s3, bucket, settings.prefix())::find);
+        return rules().warnings();
+    }
+
+    @Override
+    public DeletedObjects deletedObjects() {
+        return rules().deletedObjects();
+    }
+
+    private BucketRules rules() {
+        return call("read", "the settings", () -> new BucketRules(s3, bucket, settings.prefix()));
     }
 
     @Override

@@ -61,6 +61,11 @@ public interface ObjectStore extends AutoCloseable {
     /** Returns the settings of the store that endanger backups or erasures, as sentences for an operator. */
     List<String> warnings();
 
+    /** Reads the settings of the store that keep deleted objects. */
+    default DeletedObjects deletedObjects() {
+        return DeletedObjects.NOT_KEPT;
+    }
+
     @Override
     void close();
 

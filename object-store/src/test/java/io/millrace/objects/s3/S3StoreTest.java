@@ -1,6 +1,5 @@
 package io.millrace.objects.s3;
 
-import com.sun.net.httpserver.HttpHandler;
 import static io.millrace.objects.s3.MockS3.error;
 import static io.millrace.objects.s3.MockS3.response;
 import static io.millrace.objects.store.StoreAssertions.assertFails;
@@ -8,10 +7,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import com.sun.net.httpserver.HttpHandler;
 import io.millrace.objects.StoreSettings;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.PackWriter;
 import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.DeletedObjects;
 import io.millrace.objects.store.ObjectStore;
 import io.millrace.objects.store.ObjectStoreContract;
 import io.millrace.objects.store.ObjectStoreException.Kind;
@@ -277,6 +278,64 @@ class S3StoreTest extends ObjectStoreContract {
                         + "</NoncurrentVersionExpiration></Rule></LifecycleConfiguration>"));
 
         assertThat(store.warnings()).hasSize(warnings);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', <Action><Delete/></Action><Condition><Age>30</Age></Condition>, does not understand",
+        "On, <AbortIncompleteMultipartUpload/>, does not understand",
+        "Enabled, <Purge/>, does not understand",
+        "Enabled, <Expiration><CreatedBeforeDate>2030-01-01</CreatedBeforeDate></Expiration>, does not understand",
+        "Enabled, <Transition><StorageClass>COLD</StorageClass></Transition>, does not understand",
+        "Enabled, <Transition><Days>30</Days></Transition>, does not understand",
+        "Enabled, <Transition><StorageClass>GLACIER</StorageClass></Transition>, deletes or archives",
+        "Enabled, <Transition><StorageClass>DEEP_ARCHIVE</StorageClass></Transition>, deletes or archives",
+        "Enabled, <Transition><StorageClass>STANDARD_IA</StorageClass></Transition>, ''",
+        "Enabled, <Transition><StorageClass>GLACIER_IR</StorageClass></Transition>, ''",
+        "Enabled, <Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>, ''",
+        "Enabled, <AbortIncompleteMultipartUpload/>, ''",
+        "Enabled, <Prefix>logs/</Prefix><Purge/>, ''",
+        "Disabled, <Expiration><Days>30</Days></Expiration>, ''"
+    })
+    void warnsOfALifecycleRuleUnlessItIsKnownToBeHarmless(String status, String content, String warning) {
+        server.script.add(response(200, "<VersioningConfiguration/>"));
+        server.script.add(response(
+                200,
+                "<LifecycleConfiguration><Rule>" + (status.isEmpty() ? "" : "<Status>" + status + "</Status>") + content
+                        + "</Rule></LifecycleConfiguration>"));
+
+        assertThat(store.warnings()).hasSize(warning.isEmpty() ? 0 : 1).allMatch(one -> one.contains(warning));
+    }
+
+    private void scriptVersionsThatExpire(HttpHandler lock) {
+        server.script.add(response(200, "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"));
+        server.script.add(response(
+                200,
+                "<LifecycleConfiguration><Rule><Status>Enabled</Status><NoncurrentVersionExpiration><NoncurrentDays>30"
+                        + "</NoncurrentDays></NoncurrentVersionExpiration></Rule></LifecycleConfiguration>"));
+        server.script.add(lock);
+    }
+
+    @Test
+    void reportsWhatKeepsDeletedObjects() {
+        HttpHandler locked = response(
+                200,
+                "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>"
+                        + "<Mode>COMPLIANCE</Mode><Years>7</Years></DefaultRetention></Rule></ObjectLockConfiguration>");
+        scriptVersionsThatExpire(locked);
+        assertThat(store.warnings()).singleElement().asString().contains("Object Lock of 7 year");
+        scriptVersionsThatExpire(locked);
+        assertThat(store.deletedObjects().keptBy()).singleElement().asString().contains("Object Lock", "7 year");
+
+        scriptVersionsThatExpire(error(403, "AccessDenied"));
+        assertThat(store.warnings()).singleElement().asString().contains("s3:GetBucketObjectLockConfiguration");
+
+        scriptVersionsThatExpire(error(404, "ObjectLockConfigurationNotFoundError"));
+        assertThat(store.deletedObjects()).isEqualTo(new DeletedObjects(Duration.ofDays(30), List.of()));
+
+        server.script.add(response(200, "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"));
+        assertThat(store.deletedObjects().keptBy()).singleElement().asString().contains("versioning");
+        assertThat(store.deletedObjects()).isEqualTo(DeletedObjects.NOT_KEPT);
     }
 
     @Test

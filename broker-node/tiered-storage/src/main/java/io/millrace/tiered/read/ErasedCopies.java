@@ -4,6 +4,7 @@ import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.error.Fault;
 import io.millrace.objects.format.Repository;
+import io.millrace.objects.store.DeletedObjects;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.v1.ErasedBackups;
@@ -30,6 +31,7 @@ public record ErasedCopies(Repositories repositories, Supplier<Duration> retenti
         if (obstacle != null) {
             keptBy.add("stopped backups. " + obstacle.message());
         }
+        DeletedObjects deleted = DeletedObjects.NOT_KEPT;
         try {
             for (int number = 1; number <= state.repositories().size(); number++) {
                 Repository repository = repositories.get(number);
@@ -39,13 +41,18 @@ public record ErasedCopies(Repositories repositories, Supplier<Duration> retenti
                     keptBy.add("repository " + repository.id() + ", in which this cluster deletes nothing");
                 }
             }
+            deleted = repositories.store().deletedObjects();
+            keptBy.addAll(deleted.keptBy());
         } catch (ObjectStoreException e) {
             keptBy.add("the object store, which cannot be read: " + e.getMessage());
         }
         long retentionMillis = retention.get().toMillis();
         long cleanups = Math.min(MAX_CLEANUPS.toMillis(), retentionMillis / 2 * 3);
         return ErasedBackups.newBuilder()
-                .setUntilMillis(clock.millis() + retentionMillis + cleanups)
+                .setUntilMillis(clock.millis()
+                        + retentionMillis
+                        + cleanups
+                        + deleted.keptFor().toMillis())
                 .addAllKeptBy(keptBy)
                 .build();
     }

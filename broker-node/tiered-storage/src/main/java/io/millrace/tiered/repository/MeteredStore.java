@@ -1,6 +1,7 @@
 package io.millrace.tiered.repository;
 
 import io.millrace.broker.ops.Metrics;
+import io.millrace.objects.store.DeletedObjects;
 import io.millrace.objects.store.ObjectStore;
 import io.millrace.objects.store.ObjectStoreException;
 import java.nio.ByteBuffer;
@@ -119,6 +120,11 @@ public final class MeteredStore implements ObjectStore {
     @Override
     public List<String> warnings() {
         return store.warnings();
+    }
+
+    @Override
+    public DeletedObjects deletedObjects() {
+        return store.deletedObjects();
     }
 
     @Override
