@@ -59,7 +59,9 @@ final class BackupWire {
                 wire.getComplete(),
                 wire.getOffloadedBytes(),
                 wire.getRecallBytes(),
-                List.copyOf(wire.getRecallObstaclesList()));
+                List.copyOf(wire.getRecallObstaclesList()),
+                wire.getOffloadingTopicCount(),
+                List.copyOf(wire.getOffloadingTopicsList()));
     }
 
     private static Backups.Verification verification(BackupVerification wire) {

@@ -152,8 +152,21 @@ public final class Backups {
      * @param complete whether every shard was checked. If not, the sizes are lower bounds
      * @param recallBytes the part that is still to be recalled to the disks, because its topics have {@code offload=off}
      * @param recallObstacles why some of these records are not recalled now
+     * @param offloadingTopicCount the number of topics with {@code offload=on}, also by default; 0 from a broker of 0.4
+     * @param offloadingTopics the first 10 of these topics, by name
      */
-    public record Offload(boolean complete, long offloadedBytes, long recallBytes, List<String> recallObstacles) {}
+    public record Offload(
+            boolean complete,
+            long offloadedBytes,
+            long recallBytes,
+            List<String> recallObstacles,
+            int offloadingTopicCount,
+            List<String> offloadingTopics) {
+        /** Creates a status without offloading topics. */
+        public Offload(boolean complete, long offloadedBytes, long recallBytes, List<String> recallObstacles) {
+            this(complete, offloadedBytes, recallBytes, recallObstacles, 0, List.of());
+        }
+    }
 
     /**
      * The last verification of the newest restore point, by {@link #verify} or by the cluster's periodic sample.

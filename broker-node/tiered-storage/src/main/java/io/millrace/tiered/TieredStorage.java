@@ -59,7 +59,7 @@ public final class TieredStorage {
 
     public BackupStatus status(Caller caller) {
         caller.require(Operation.MONITOR, Resource.CLUSTER);
-        OffloadStatus offload = offloads.status();
+        OffloadStatus offload = parts == null ? offloads.status() : offloads.statusWithTopics();
         BackupStatus.Builder status = parts == null
                 ? BackupStatus.newBuilder().setError(offloads.needForStore(offload))
                 : BackupMessages.status(parts.commands().status());
@@ -86,7 +86,8 @@ public final class TieredStorage {
         BackupStatus.Builder status = change(caller, action.name().toLowerCase(Locale.ROOT))
                 .get(() -> {
                     parts().registration().register(); // the cluster may just have been finalized
-                    return BackupMessages.status(parts().commands().run(action)).setOffload(offloads.status());
+                    return BackupMessages.status(parts().commands().run(action))
+                            .setOffload(offloads.statusWithTopics());
                 });
         restoreProgress(caller).ifPresent(status::setRestore);
         return status.build();

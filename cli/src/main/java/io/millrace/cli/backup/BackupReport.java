@@ -153,6 +153,15 @@ public final class BackupReport {
         } else {
             add(lines, "offloaded", (isZero ? "unknown" : "at least " + size) + "; some shards could not be checked");
         }
+        if (offload.offloadingTopicCount() > 0) {
+            int more =
+                    offload.offloadingTopicCount() - offload.offloadingTopics().size();
+            add(
+                    lines,
+                    "offload=on",
+                    String.join(", ", offload.offloadingTopics())
+                            + (more > 0 ? " and " + Figures.count(more) + " more" : ""));
+        }
         offload.recallObstacles().forEach(reason -> add(lines, "recall waits", reason));
     }
 

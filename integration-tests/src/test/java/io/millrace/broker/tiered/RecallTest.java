@@ -17,6 +17,7 @@ import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
@@ -27,6 +28,7 @@ import io.millrace.it.backup.BackupSteps;
 import io.millrace.it.cluster.CliTool;
 import io.millrace.objects.format.ObjectId;
 import io.millrace.objects.format.Repository;
+import io.millrace.replication.state.Retention;
 import io.millrace.testing.FullStage;
 import io.millrace.tiered.read.ClusterOffloads;
 import io.millrace.v1.BackupStatus;
@@ -117,10 +119,13 @@ final class RecallTest {
             broker.usableBytes.set(0);
             await().until(() -> offloadedBytes(client, "orders") > 0);
             assertThat(offloadedBytes(client, "kept")).isZero();
+            assertThat(run(broker, "backup", "status").lines()).contains("offload=on    orders");
 
             turnOff(client, "orders");
             awaitObstacle(broker, "The disk of broker 1");
-            assertThat(run(broker, "backup", "status")).contains("to recall", "The disk of broker 1");
+            assertThat(run(broker, "backup", "status"))
+                    .contains("to recall", "The disk of broker 1")
+                    .doesNotContain("offload=on");
             long bytes = offloadedBytes(client, "orders");
             await().until(() -> broker.metric("millrace_offload_recall_remaining_bytes") == (double) bytes
                     && broker.metric("millrace_offload_recall_waiting_shards") == 1);
@@ -209,7 +214,7 @@ final class RecallTest {
             Router router = Router.standalone(() -> image, System::nanoTime);
             router.handlers()
                     .register(PeerServiceGrpc.getCountOffloadedMethod(), (request, deadline) -> counts.build());
-            ClusterOffloads offloads = new ClusterOffloads(router);
+            ClusterOffloads offloads = new ClusterOffloads(router, new TopicConfigs(1 << 20, Retention.FOREVER));
 
             for (int shard : image.servingShards()) {
                 assertThat(offloads.needForStore(offloads.status())).contains("could not be checked");

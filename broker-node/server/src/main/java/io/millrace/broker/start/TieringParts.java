@@ -36,7 +36,7 @@ public record TieringParts(TieredStorage storage, StoreRegistration registration
     /** @param store null: the broker has none */
     public static TieringParts start(Host host, ClusterRole role, CoreParts built, @Nullable StoreAccess store) {
         BackupConfig config = host.config().backup();
-        ClusterOffloads offloads = new ClusterOffloads(role.router());
+        ClusterOffloads offloads = new ClusterOffloads(role.router(), host.topicConfigs());
         if (store == null) {
             OffloadParts.startWithoutStore(host, role, built, offloads);
             // The broker may have had a URL, and other brokers may have one.

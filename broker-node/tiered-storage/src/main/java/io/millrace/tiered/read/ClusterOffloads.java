@@ -1,20 +1,36 @@
 package io.millrace.tiered.read;
 
+import com.google.common.collect.Ordering;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Router;
+import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.internal.v1.CountOffloadedRequest;
 import io.millrace.internal.v1.CountOffloadedResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.RestoreRow;
 import io.millrace.v1.OffloadStatus;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
 /** Adds up the {@link LedOffloads} of all brokers. It needs no object store. Thread safe; calls block. */
-public record ClusterOffloads(Router router) {
+public record ClusterOffloads(Router router, TopicConfigs configs) {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final int NAMED_TOPICS = 10;
+
+    /** Returns the {@link #status} with the topics that may still offload records if the cluster has a store. */
+    public OffloadStatus statusWithTopics() {
+        List<String> names = router.image().topics().all().stream()
+                .filter(topic -> configs.of(topic).offloads())
+                .map(topic -> topic.qualifiedName().toString())
+                .toList();
+        return status().toBuilder()
+                .setOffloadingTopicCount(names.size())
+                .addAllOffloadingTopics(Ordering.<String>natural().leastOf(names, NAMED_TOPICS))
+                .build();
+    }
 
     public OffloadStatus status() {
         ClusterImage before = router.image();
