@@ -12,8 +12,14 @@ import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
 import io.millrace.testing.ByteSearch;
 import io.millrace.testing.FullStage;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Base64;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +32,7 @@ final class OfflineErasureTest {
     private static final String KEY = "erased-key";
 
     @Test
-    void reportsTheOfflineReplicaAndErasesItAfterItsReturn(@TempDir Path directory) {
+    void reportsTheOfflineReplicaAndErasesItAfterItsReturn(@TempDir Path directory) throws Exception {
         byte[] key = KEY.getBytes(UTF_8);
         try (TestCluster cluster = TestCluster.start(directory, 3);
                 MillraceClient client =
@@ -40,8 +46,11 @@ final class OfflineErasureTest {
                             !ByteSearch.filesWith(cluster.directory(3), KEY).isEmpty());
             cluster.stop(3);
 
+            Future<HttpResponse<String>> overHttp =
+                    eraseOverHttp(cluster.broker(1).broker.httpPort(), key);
             ErasureReceipt receipt = client.admin().eraseKey(TOPIC, key, progress -> {});
 
+            assertThat(overHttp.get().body().lines().toList()).last().asString().contains("receipt", "unreachable");
             assertThat(receipt.replicas())
                     .extracting(ErasureReceipt.Replica::problem)
                     .satisfiesExactly(
@@ -67,5 +76,19 @@ final class OfflineErasureTest {
                     .extracting(ErasureReceipt.Replica::problem)
                     .containsExactly("", "", "");
         }
+    }
+
+    /** The wait for the offline replica is longer than other calls over HTTP may take. */
+    private static Future<HttpResponse<String>> eraseOverHttp(int port, byte[] key) {
+        String json =
+                "{\"topic\":\"" + TOPIC + "\",\"key\":\"" + Base64.getEncoder().encodeToString(key) + "\"}";
+        URI method = URI.create("http://127.0.0.1:" + port + "/api/millrace.v1.AdminService/EraseRecords");
+        return HttpClient.newHttpClient()
+                .sendAsync(
+                        HttpRequest.newBuilder(method)
+                                .header("Content-Type", "application/json")
+                                .POST(HttpRequest.BodyPublishers.ofString(json))
+                                .build(),
+                        HttpResponse.BodyHandlers.ofString());
     }
 }

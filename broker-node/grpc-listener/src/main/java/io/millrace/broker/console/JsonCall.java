@@ -43,7 +43,6 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
     private static final Logger LOG = LoggerFactory.getLogger(JsonCall.class);
     private static final Metadata.Key<byte[]> DETAIL =
             Metadata.Key.of("millrace-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
-    private static final long SECONDS = 30;
     private static final ByteString NEWLINE = ByteString.copyFromUtf8("\n");
 
     /** A response exists as bytes and in Base64. */
@@ -84,7 +83,7 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
                         .withCallCredentials(Origin.of(caller))
                         .withExecutor(shared.executor())
                         .withMaxInboundMessageSize(MAX_RESPONSE_BYTES)
-                        .withDeadlineAfter(SECONDS, TimeUnit.SECONDS));
+                        .withDeadlineAfter(method.timeout().toSeconds(), TimeUnit.SECONDS));
     }
 
     /** @throws FaultException OVERLOADED */
@@ -194,7 +193,7 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
         }
     }
 
-    private static ErrorDetail detail(Status status, Metadata trailers) {
+    private ErrorDetail detail(Status status, Metadata trailers) {
         byte[] detail = trailers.get(DETAIL);
         if (detail == null && String.valueOf(status.getDescription()).contains("exceeds maximum size")) {
             return JsonAnswers.error(
@@ -202,6 +201,13 @@ final class JsonCall extends ClientCall.Listener<byte[]> {
                     "The response exceeds this broker's limit of " + MAX_RESPONSE_BYTES
                             + " bytes for JSON responses (an eighth of its heap, at most 64 MiB). Use gRPC, or request"
                             + " less data.");
+        }
+        if (detail == null && status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+            return JsonAnswers.error(
+                    ErrorCode.SHARD_UNAVAILABLE,
+                    "The call has reached the limit of " + method.timeout().toSeconds()
+                            + " s for calls over HTTP, and may have taken effect. For a longer one, use gRPC or the"
+                            + " command-line tool.");
         }
         if (detail == null) {
             return JsonAnswers.error(

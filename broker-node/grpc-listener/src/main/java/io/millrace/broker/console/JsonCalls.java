@@ -4,10 +4,12 @@ import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
+import io.millrace.v1.EraseRecordsRequest;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,12 +21,20 @@ import org.jspecify.annotations.Nullable;
  * no list of them here: it comes from the services. Immutable.
  */
 final class JsonCalls {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration ERASURE_TIMEOUT = Duration.ofDays(1);
+
     private final Map<String, Method> methods = new HashMap<>();
 
     /** @param grpc transports the messages unparsed, since their parsed forms need a grant */
     record Method(MethodDescriptor<byte[], byte[]> grpc, Message request, Message response) {
         boolean isStream() {
             return grpc.getType() == MethodType.SERVER_STREAMING;
+        }
+
+        /** An erasure limits its own waits, and its receipt exists only as its last response. */
+        Duration timeout() {
+            return request instanceof EraseRecordsRequest ? ERASURE_TIMEOUT : TIMEOUT;
         }
     }
 
