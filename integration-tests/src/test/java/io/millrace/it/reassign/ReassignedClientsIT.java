@@ -8,18 +8,15 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.PartitionDescription;
 import io.millrace.client.StartAt;
 import io.millrace.it.load.KafkaWorkload;
-import io.millrace.it.load.Program;
+import io.millrace.it.load.ReleasedClients;
 import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
 import io.millrace.testing.Release;
 import io.millrace.testing.TestSize;
-import java.io.File;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -78,38 +75,17 @@ class ReassignedClientsIT {
     @Test
     @Nightly
     void releasedClientsNeedNoUpdate(@TempDir Path directory) throws Exception {
-        // The clients of this release do not know that partitions can move.
-        Path released = Release.FORMATS_2.lib();
-        Path stop = directory.resolve("stop");
-        Path tests = Path.of(
-                getClass().getProtectionDomain().getCodeSource().getLocation().toURI());
         try (MovingCluster brokers = new MovingCluster(directory)) {
-            brokers.client.admin().createTopic(NewTopic.of(ReleasedWorkload.NAME, 1));
-            String classPath = released + "/*" + File.pathSeparator + tests;
-            try (Program clients = Program.start(
-                    directory,
-                    Map.of(),
-                    List.of(
-                            "java",
-                            "-Xmx256m",
-                            "-XX:TieredStopAtLevel=1",
-                            "-Dlogback.configurationFile=io/millrace/cli/logback.xml",
-                            "-cp",
-                            classPath,
-                            ReleasedWorkload.class.getName(),
-                            brokers.bootstrap(),
-                            stop.toString()))) {
-                clients.awaitOutput(ReleasedWorkload.PROGRESS);
+            brokers.client.admin().createTopic(NewTopic.of(ReleasedClients.TOPIC, 1));
+            // The clients of this release do not know that partitions can move.
+            try (ReleasedClients clients = new ReleasedClients(Release.FORMATS_2, brokers.bootstrap(), directory)) {
+                clients.awaitProgress();
                 for (int move = 0; move < MOVES; move++) {
-                    brokers.mover.move(ReleasedWorkload.NAME, 0);
-                    brokers.mover.moveSlot(ReleasedWorkload.NAME);
-                    int before = clients.lines(ReleasedWorkload.PROGRESS).size();
-                    eventually("the released clients")
-                            .until(() ->
-                                    clients.lines(ReleasedWorkload.PROGRESS).size() > before + 1);
+                    brokers.mover.move(ReleasedClients.TOPIC, 0);
+                    brokers.mover.moveSlot(ReleasedClients.TOPIC);
+                    clients.awaitProgress();
                 }
-                Files.createFile(stop);
-                assertThat(clients.awaitEnd()).as(clients::output).isZero();
+                clients.finish();
             }
             brokers.verify();
         }

@@ -23,6 +23,7 @@ import io.millrace.client.TopicDescription;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.check.HistoryChecker;
 import io.millrace.it.cluster.ForkedCluster;
+import io.millrace.it.load.ReleasedClients;
 import io.millrace.it.load.Workload;
 import io.millrace.testing.AlsoNightly;
 import io.millrace.testing.FullStage;
@@ -68,6 +69,25 @@ class UpgradeIT {
     @AlsoNightly
     void aRollingUpgradeFromTheLastReleaseLosesNothing() throws Exception {
         upgradeFrom(Release.LATEST);
+    }
+
+    @Test
+    @Nightly
+    void theClientsOfBothReleasesContinueDuringARollingUpgrade() throws Exception {
+        try (UpgradedCluster cluster = new UpgradedCluster(directory, Release.LATEST);
+                Workload load = startLoad(cluster.brokers, LOAD, RATE)) {
+            ForkedCluster brokers = cluster.brokers;
+            brokers.createTopic(NewTopic.of(ReleasedClients.TOPIC, 1));
+            try (ReleasedClients released = new ReleasedClients(Release.LATEST, brokers.bootstrap(), directory)) {
+                released.awaitProgress();
+                for (int id : brokers.ids()) {
+                    restart(cluster, id, null, load);
+                    released.awaitProgress();
+                }
+                released.finish();
+            }
+            check(load);
+        }
     }
 
     static Stream<Release> olderReleases() {

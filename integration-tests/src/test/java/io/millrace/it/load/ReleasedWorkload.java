@@ -1,11 +1,10 @@
-package io.millrace.it.reassign;
+package io.millrace.it.load;
 
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.StartAt;
 import io.millrace.it.check.HistoryChecker;
-import io.millrace.it.load.Workload;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
