@@ -2,6 +2,7 @@ package io.millrace.broker.recovery;
 
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.host.DataDirectory;
+import io.millrace.broker.host.RecoveryFiles;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -27,7 +28,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.UserPrincipal;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
@@ -139,6 +139,8 @@ public final class DirectoryRecovery {
         checkOwner();
         directory.recovery().begin(input);
         progress.accept("Wrote the journal.");
+        directory.recovery().record(plan.name(), description(), PlanText.notice(plan));
+        progress.accept("Kept the plan in " + directory.root().resolve(RecoveryFiles.planFile(plan.name())) + ".");
         int incarnation = random.nextInt(1, Integer.MAX_VALUE);
         List<Integer> renewed = new ArrayList<>();
         for (RecoveryPlan.Part part : plan.shards()) {
@@ -221,7 +223,7 @@ public final class DirectoryRecovery {
     /** Keeps the unreadable files of a shard that starts empty. */
     private void setAside(RecoveryPlan.Part part, Path replica) throws IOException {
         Path aside = replica.resolveSibling(
-                part.shard() + ".before-" + HexFormat.of().toHexDigits(plan.id()));
+                part.shard() + ".before-" + plan.name());
         DiskFiles files = DiskFiles.buffered();
         if (part.holders().contains(part.broker()) && !Files.exists(aside)) {
             files.createDirectories(replica);

@@ -1,7 +1,9 @@
 package io.millrace.broker.recovery;
 
+import io.millrace.broker.host.RecoveryFiles;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.Formats;
+import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.internal.v1.SurvivingReplica;
@@ -12,7 +14,6 @@ import io.millrace.replication.state.recovery.ShardContents;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 
@@ -25,7 +26,7 @@ final class PlanText {
             return List.of("Nothing to recover: the surviving replicas have a majority. Start their brokers.");
         }
         List<String> lines = new ArrayList<>();
-        lines.add("Plan " + HexFormat.of().toHexDigits(plan.id()) + " for cluster "
+        lines.add("Plan " + plan.name() + " for cluster "
                 + plan.before().clusterId() + ". It must be the same on every survivor.");
         for (RecoveryPlan.Part part : plan.shards()) {
             lines.add("");
@@ -40,6 +41,7 @@ final class PlanText {
         lines.add(
                 "Later offset commits, acks and erasures in these shards may be missing too. Their transactional producers are");
         lines.add("fenced, open transactions are aborted, and a recent transaction may be present in part.");
+        lines.addAll(repetitions(plan));
         if (!plan.lostDirectories().isEmpty()) {
             lines.add("The data directories of these brokers are refused from now on: "
                     + Survivors.list(plan.lostDirectories().keySet()) + ".");
@@ -55,6 +57,39 @@ final class PlanText {
         return lines;
     }
 
+    /** Returns the summary for the log and the audit log of the first start. */
+    static String notice(RecoveryPlan plan) {
+        List<String> sentences = new ArrayList<>();
+        sentences.add("The cluster was recovered from a lost majority, and may lack acknowledged records and changes.");
+        sentences.add("The plan is in the file " + RecoveryFiles.planFile(plan.name()) + " of the data directory.");
+        sentences.addAll(repetitions(plan));
+        return String.join(" ", sentences);
+    }
+
+    /** Returns what the operator must repeat. The time of a shard's last entry precedes all that the shard has missed. */
+    private static List<String> repetitions(RecoveryPlan plan) {
+        List<String> lines = new ArrayList<>();
+        if (plan.recoversMetadata()) {
+            Instant since = instant(plan.shards().get(0).timeMicros());
+            lines.add("Repeat the revocations since " + since + ": deleted users, tokens and rules may work again.");
+            lines.add("Repeat the other changes since then too, especially those of retention.");
+        }
+        plan.shards().stream()
+                .filter(part -> part.shard() != ShardEntry.METADATA_SHARD)
+                .map(RecoveryPlan.Part::source)
+                .filter(source -> source != null && source.getPartitionsCount() > 0)
+                .mapToLong(SurvivingReplica::getTimeMicros)
+                .min()
+                .ifPresent(micros -> lines.add(
+                        "Repeat the erasures since " + instant(micros) + ": their records may be served again."));
+        lines.add("The latest schemas may be missing, and get new IDs when they are registered again.");
+        return lines;
+    }
+
+    private static Instant instant(long micros) {
+        return Instant.ofEpochSecond(micros / 1_000_000);
+    }
+
     private static String heading(RecoveryPlan.Part part) {
         String shard = "Shard " + part.shard() + (part.shard() == ShardEntry.METADATA_SHARD ? " (metadata)" : "");
         SurvivingReplica source = part.source();
@@ -63,7 +98,7 @@ final class PlanText {
         }
         return shard + " continues on broker " + part.broker() + ", from entry " + source.getLastIndex()
                 + (source.getTimeMicros() > 0
-                        ? " of about " + Instant.ofEpochSecond(source.getTimeMicros() / 1_000_000)
+                        ? " of about " + instant(source.getTimeMicros())
                         : "")
                 + (source.getDamage().isEmpty()
                         ? "."
@@ -95,6 +130,9 @@ final class PlanText {
                             + (ends.containsKey(id)
                                     ? "records from offset " + ends.get(id) + " on may be missing"
                                     : "all records are missing"));
+                    if (topic.name().equals(SchemasTopic.NAME) && !ends.containsKey(id)) {
+                        lines.add("    Records that use these schemas cannot be decoded until you restore this topic. New schemas skip their IDs.");
+                    }
                 }
             }
         }

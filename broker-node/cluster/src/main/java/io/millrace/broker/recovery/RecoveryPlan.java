@@ -6,6 +6,7 @@ import io.millrace.broker.metadata.image.Topic;
 import io.millrace.internal.v1.SurvivingReplica;
 import io.millrace.replication.state.recovery.ShardAlignment;
 import java.util.Comparator;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -43,6 +44,11 @@ record RecoveryPlan(
             long timeMicros,
             Set<Integer> holders,
             ShardAlignment alignment) {}
+
+    /** Returns the ID as the operator sees it. */
+    String name() {
+        return HexFormat.of().toHexDigits(id);
+    }
 
     boolean recoversMetadata() {
         return !shards.isEmpty() && shards.get(0).shard() == ShardEntry.METADATA_SHARD;

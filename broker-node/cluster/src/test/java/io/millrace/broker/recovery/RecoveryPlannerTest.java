@@ -369,6 +369,29 @@ final class RecoveryPlannerTest {
         assertThat(after.version()).isGreaterThan(image.version() + 1_000_000);
     }
 
+    private static SurvivingReplica.Builder with(SurvivingReplica.Builder replica, UUID topic) {
+        return replica.addPartitions(
+                Copy.newBuilder().setTopicId(IdBytes.of(topic)).setLogEnd(END));
+    }
+
+    @Test
+    void thePlanAndItsNoticeNameTheTimesFromWhichChangesMustBeRepeated() {
+        SurvivorReport.Builder report = first(
+                image(MetadataStage.BEFORE),
+                with(replica(1, 1, 1, 9, 1, 4, 5), MOVED.topic()).setTimeMicros(30_900_000),
+                with(replica(2, 1, 1, 9, 1, 4, 5), new UUID(3, 3)).setTimeMicros(20_900_000));
+        report.getReplicasBuilder(2).setTimeMicros(10_900_000);
+        RecoveryPlan plan =
+                RecoveryPlanner.plan(input(List.of(2, 3, 4, 5), report).build());
+
+        assertThat(List.of(String.join(" ", PlanText.of(plan)), PlanText.notice(plan)))
+                .allSatisfy(text -> assertThat(text)
+                        .contains(
+                                plan.name(),
+                                "revocations since 1970-01-01T00:00:10Z",
+                                "erasures since 1970-01-01T00:00:20Z"));
+    }
+
     @Test
     void theLogWithTheHighestTermContinuesBeyondAllOthers() {
         RecoveryPlan plan = RecoveryPlanner.plan(input(

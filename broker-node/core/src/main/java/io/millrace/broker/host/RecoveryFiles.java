@@ -3,11 +3,13 @@ package io.millrace.broker.host;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import com.google.protobuf.StringValue;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.RecoveryInput;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -16,15 +18,18 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a data directory that record the recovery of a lost majority. All are {@link CheckedText}, and are durable
- * when a method returns. Faults: DIRECTORY_NOT_WRITABLE, DAMAGED_DIRECTORY, NEWER_FORMAT.
+ * The files of a data directory that record the recovery of a lost majority. All but the plan are {@link CheckedText},
+ * and are durable when a method returns. Faults: DIRECTORY_NOT_WRITABLE, DAMAGED_DIRECTORY, NEWER_FORMAT.
  *
  * <ul>
  * <li>{@code recovery} is the journal of a recovery that has begun. It becomes {@code recovery.done}, which the next start
  *     deletes.
+ * <li>{@code recovery-ID.txt} is the plan as the operator has seen it. It is never deleted.
+ * <li>{@code recovery-ID.notice} is the summary of that plan, until a start has reported it.
  * <li>{@code lost-brokers} lists the data directories that the recovery has replaced.
  * <li>{@code fenced} marks such a directory, once its broker has learned of that.
  * </ul>
@@ -33,6 +38,8 @@ public record RecoveryFiles(Path root) {
     private static final int FORMAT = 1;
     private static final String JOURNAL = "recovery";
     private static final String DONE = "recovery.done";
+    private static final String RECORD = "recovery-";
+    private static final String NOTICE = ".notice";
     private static final String LOST = "lost-brokers";
     private static final String FENCED = "fenced";
     private static final String BROKER = "broker-";
@@ -85,6 +92,35 @@ public record RecoveryFiles(Path root) {
             DataDirectory.force(root);
         } catch (IOException e) {
             throw unwritable(DONE, e);
+        }
+    }
+
+    /** Returns the name of the file with the text of a plan. */
+    public static String planFile(String plan) {
+        return RECORD + plan + ".txt";
+    }
+
+    /**
+     * Stores the text of a plan, unless an interrupted attempt has done so.
+     *
+     * @param notice one line, for {@link #reportNotices}
+     */
+    public void record(String plan, List<String> lines, String notice) {
+        if (!Files.exists(root.resolve(planFile(plan)))) {
+            write(planFile(plan), String.join("\n", lines) + "\n");
+        }
+        write(RECORD + plan + NOTICE, text(StringValue.of(notice)));
+    }
+
+    /** Reports each recovery that no start has reported yet. After a crash, a notice may be reported twice. */
+    public void reportNotices(Consumer<String> reporter) {
+        try (DirectoryStream<Path> notices = Files.newDirectoryStream(root, RECORD + "*" + NOTICE)) {
+            for (Path notice : notices) {
+                reporter.accept(read(notice, StringValue.parser()).getValue());
+                Files.delete(notice);
+            }
+        } catch (IOException e) {
+            throw unwritable(RECORD + "*" + NOTICE, e);
         }
     }
 

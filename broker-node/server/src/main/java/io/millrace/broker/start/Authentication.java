@@ -1,6 +1,10 @@
 package io.millrace.broker.start;
 
 import io.millrace.broker.access.Access;
+import io.millrace.broker.access.Audit;
+import io.millrace.broker.access.Caller;
+import io.millrace.broker.access.Operation;
+import io.millrace.broker.access.Resource;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.Security;
 import io.millrace.broker.login.AccessAdmin;
@@ -22,9 +26,13 @@ import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.time.Time;
 import java.security.SecureRandom;
 import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The part of the core that authenticates and authorizes clients, and writes the audit log. */
 record Authentication(Logins logins, ClientLogins clientLogins, UnreadyClients unready) {
+    private static final Logger LOG = LoggerFactory.getLogger(Authentication.class);
+
     static Authentication build(Host host, MetadataShard metadata, PasswordChecks passwords, PeriodicTasks tasks) {
         BrokerConfig config = Security.resolved(host.config(), host.tls().level());
         MetadataView view = host.view();
@@ -37,6 +45,10 @@ record Authentication(Logins logins, ClientLogins clientLogins, UnreadyClients u
                 lines,
                 new AccessRefusals(host.sockets().refusals(), () -> view.image().access()));
         tasks.every("audit-repeats", Duration.ofSeconds(1), audit::writeRepeats);
+        host.directory().recovery().reportNotices(notice -> {
+            LOG.warn("{}", notice);
+            audit.report(Caller.BROKER, Operation.ALTER, Resource.CLUSTER, Audit.Result.allowed(notice));
+        });
         UnreadyClients unready = new UnreadyClients(config.tls().security(), time);
         QueueStorage storage = new QueueStorage(view::image);
         Access access =
