@@ -58,6 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(500)
 final class LostMajorityIT {
     private static final Path RUNBOOK = Path.of("../docs/operate/runbook.md");
+    private static final long RUNBOOK_GAP = 1_000_000_000;
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final org.apache.kafka.common.TopicPartition KAFKA_ORDERS =
             new org.apache.kafka.common.TopicPartition("orders", 0);
@@ -237,7 +238,7 @@ final class LostMajorityIT {
                 .isInstanceOfSatisfying(
                         OffsetOutOfRangeException.class,
                         e -> assertThat(List.of(e.lostFrom(), e.lostTo(), e.logEnd()))
-                                .containsExactly(20L, 25L, 30L));
+                                .containsExactly(20L, 25L, RUNBOOK_GAP + 30));
         ahead.seek(ORDERS, 20);
         assertThat(readToEnd(ahead, ORDERS)).isEqualTo(numbered("new", 10));
         assertThatThrownBy(() -> kafkaAhead.poll(PATIENCE))
@@ -262,6 +263,8 @@ final class LostMajorityIT {
 
     @SuppressWarnings("try")
     private static void assertQueueDelivers(MillraceClient client, List<String> jobs) {
+        assertThat(client.queues().describe("jobs").partitions().get(0).pending())
+                .isEqualTo(jobs.size());
         Set<String> handled = ConcurrentHashMap.newKeySet();
         try (QueueWorker worker = client.work("jobs").handle(job -> handled.add(Records.text(job.value())))) {
             await().atMost(PATIENCE).until(() -> handled.equals(Set.copyOf(jobs)));

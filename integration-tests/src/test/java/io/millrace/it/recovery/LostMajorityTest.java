@@ -193,7 +193,7 @@ final class LostMajorityTest {
             assertThat(recoverAnswering("recover", survivor).out())
                     .contains("was interrupted", "Broker 1 is recovered");
             Map<Path, Integer> recovered = checksums(survivor);
-            assertThat(mustRecover(survivor, "--lost", "3,2")).contains("Broker 1 is recovered");
+            assertThat(mustRecover(survivor, "--lost", "3,2", "--offset-gap", "1000")).contains("Broker 1 is recovered");
             assertThat(checksums(survivor)).isEqualTo(recovered);
 
             // The lost brokers have a majority of their own, until the survivor calls them from its new address.
@@ -232,7 +232,7 @@ final class LostMajorityTest {
     /** Each attempt gets one step further. Returns the number of steps, all of which are done except the last. */
     private static int interruptAfterEachStep(TestCluster cluster) {
         RecoveryInput request =
-                RecoveryInput.newBuilder().addLostBrokers(2).addLostBrokers(3).build();
+                RecoveryInput.newBuilder().addLostBrokers(2).addLostBrokers(3).setOffsetGap(1_000).build();
         List<String> steps = new ArrayList<>();
         while (!steps.contains("Recorded the lost brokers.")) {
             try (DataDirectory directory = DataDirectory.openForRecovery(cluster.directory(1), 1, new Random())) {

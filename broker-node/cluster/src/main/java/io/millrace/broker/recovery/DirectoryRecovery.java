@@ -110,6 +110,7 @@ public final class DirectoryRecovery {
                 .addAllLostBrokers(new TreeSet<>(request.getLostBrokersList()))
                 .addAllShards(new TreeSet<>(request.getShardsList()))
                 .setAllowEmpty(request.getAllowEmpty())
+                .setOffsetGap(request.getOffsetGap())
                 .addAllReports(Stream.concat(others, Stream.of(own))
                         .sorted(Comparator.comparingInt(SurvivorReport::getBroker))
                         .toList())
@@ -208,9 +209,8 @@ public final class DirectoryRecovery {
             PartitionIndex index = replica.index();
             if (index.applied().raftIndex() < part.raftIndex()) {
                 try (PartitionIndex.Transaction rows = index.begin()) {
-                    change(part, rows);
-                    rows.commit(new AppliedMark(
-                            part.term(), part.raftIndex(), index.applied().logEnd()));
+                    change(part, rows, replica);
+                    rows.commit(new AppliedMark(part.term(), part.raftIndex(), replica.logEnd()));
                 }
             }
             index.flush();
@@ -233,7 +233,7 @@ public final class DirectoryRecovery {
         files.forceDirectory(Objects.requireNonNull(replica.getParent()));
     }
 
-    private void change(RecoveryPlan.Part part, Rows rows) {
+    private void change(RecoveryPlan.Part part, Rows rows, StoppedReplica replica) {
         if (part.shard() == ShardEntry.METADATA_SHARD) {
             // Only the rows that differ are written, so the users and rules stay, although the images lack them.
             MetadataRows.write(rows, plan.before(), plan.after());
@@ -246,6 +246,8 @@ public final class DirectoryRecovery {
                             part.raftIndex(),
                             part.timeMicros(),
                             PartitionSteps.creation(part.shard(), topics));
+            plan.gap().apply(rows, part.term(), part.raftIndex(), part.alignment().owned().keySet(),
+                    payload -> replica.append(part.term(), part.raftIndex(), payload));
         }
     }
 }

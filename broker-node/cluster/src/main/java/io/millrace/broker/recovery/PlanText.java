@@ -41,6 +41,9 @@ final class PlanText {
         lines.add(
                 "Later offset commits, acks and erasures in these shards may be missing too. Their transactional producers are");
         lines.add("fenced, open transactions are aborted, and a recent transaction may be present in part.");
+        lines.add(plan.gap().size() > 0
+                ? "Their writable partitions skip " + plan.gap().size() + " offsets. Readers without leader epochs continue at the first new record, without an error."
+                : "New records reuse the offsets of lost ones, so readers without leader epochs can skip them. To prevent that, add --offset-gap.");
         lines.addAll(repetitions(plan));
         if (!plan.lostDirectories().isEmpty()) {
             lines.add("The data directories of these brokers are refused from now on: "

@@ -4,6 +4,7 @@ import com.google.common.hash.Hashing;
 import com.google.common.primitives.Longs;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.RecoveryChanges;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -14,6 +15,7 @@ import io.millrace.internal.v1.SurvivingReplica;
 import io.millrace.internal.v1.SurvivingReplica.Copy;
 import io.millrace.internal.v1.SurvivorReport;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.recovery.OffsetGap;
 import io.millrace.replication.state.recovery.ShardAlignment;
 import io.millrace.replication.state.recovery.ShardContents;
 import java.nio.charset.StandardCharsets;
@@ -40,6 +42,9 @@ final class RecoveryPlanner {
 
     /** No other replica may be able to continue the log of the recovered one. */
     static final long INDEX_GAP = 1L << 32;
+
+    private static final int MAX_OFFSET_GAP = 1_000_000_000;
+    private static final int MAX_OFFSET_GAP_WITHOUT_RUNS = 1_000_000;
 
     private static final ShardAlignment NO_CHANGE = new ShardAlignment(Map.of(), Map.of(), Set.of(), null);
 
@@ -153,7 +158,21 @@ final class RecoveryPlanner {
         survivors.image().brokers().values().stream()
                 .filter(broker -> survivors.lost().contains(broker.id()))
                 .forEach(broker -> lost.put(broker.id(), broker.incarnation()));
-        return new RecoveryPlan(id, survivors.image(), image, parts, lost);
+        return new RecoveryPlan(id, survivors.image(), image, parts, lost, gap());
+    }
+
+    private OffsetGap gap() {
+        boolean writesRuns = image.formats() >= Formats.FOURTH;
+        if (input.getOffsetGap() < 0 || input.getOffsetGap() > MAX_OFFSET_GAP) {
+            throw Survivors.refused("--offset-gap must be from 0 to " + MAX_OFFSET_GAP + ".");
+        }
+        if (!writesRuns
+                && input.getOffsetGap() > MAX_OFFSET_GAP_WITHOUT_RUNS
+                && image.topics().all().stream().anyMatch(topic -> !topic.queues().isEmpty())) {
+            throw Survivors.refused("The upgrade is not finalized, so queues need a bit for each skipped offset. Use an"
+                    + " --offset-gap of at most " + MAX_OFFSET_GAP_WITHOUT_RUNS + ".");
+        }
+        return new OffsetGap(input.getOffsetGap(), writesRuns);
     }
 
     private void checkMetadataIsCurrent(SurvivingReplica state) {

@@ -12,7 +12,9 @@ import io.millrace.replication.checkpoint.ReplicaPaths;
 import io.millrace.replication.ratis.recovery.RaftDirectory;
 import io.millrace.replication.ratis.recovery.RaftLogReplay;
 import io.millrace.replication.shard.Shard;
+import io.millrace.storage.Extent;
 import io.millrace.storage.FailStop;
+import io.millrace.storage.LogPosition;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.file.DiskFiles;
@@ -23,14 +25,17 @@ import io.millrace.storage.log.LogConfig;
 import io.millrace.storage.log.SegmentedShardLog;
 import io.millrace.storage.log.ShardLogs;
 import io.millrace.time.Time;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.zip.CRC32C;
 
 /** The files of a replica whose broker is stopped, with all entries of its Raft log applied. Used by one thread. */
 final class StoppedReplica implements AutoCloseable {
-    /** Nothing is appended, so the tail needs little memory. */
+    /** At most one frame is appended, so the tail needs little memory. */
     private static final LogConfig LOG_CONFIG = LogConfig.DEFAULT.withSizes(1 << 30, 64 << 10, 128 << 10);
 
     /** The index and the log throw the failure too, which ends the command. */
@@ -49,6 +54,7 @@ final class StoppedReplica implements AutoCloseable {
     private final SegmentedShardLog log;
     private final Time time;
     private final RaftLogReplay.Replayed replayed;
+    private LogPosition logEnd;
 
     private StoppedReplica(int id, PartitionIndex index, SegmentedShardLog log, RaftDirectory raft, Time time) {
         this.id = id;
@@ -58,6 +64,7 @@ final class StoppedReplica implements AutoCloseable {
         ReplicatedMachine<?> machine =
                 id == ShardEntry.METADATA_SHARD ? new MetadataMachine(index, NO_EVENTS) : shard().machine();
         this.replayed = new RaftLogReplay(raft, log, machine).run();
+        this.logEnd = index.applied().logEnd();
     }
 
     /**
@@ -131,6 +138,22 @@ final class StoppedReplica implements AutoCloseable {
 
     RaftLogReplay.Replayed replayed() {
         return replayed;
+    }
+
+    /** Returns the position after the last frame that was applied or appended. */
+    LogPosition logEnd() {
+        return logEnd;
+    }
+
+    /** Stores a payload durably. It replaces the frames that were not applied, also that of an interrupted attempt. */
+    Extent append(long term, long raftIndex, ByteBuffer payload) {
+        CRC32C crc = new CRC32C();
+        crc.update(payload.duplicate());
+        log.forget(index.applied().raftIndex() + 1);
+        Extent stored = log.append(term, raftIndex, (int) crc.getValue(), List.of(payload));
+        logEnd = log.end();
+        log.flush();
+        return stored;
     }
 
     /** Returns a reader of the data shard as it is now. It is never started, so it needs no closing. */

@@ -23,10 +23,17 @@ import io.millrace.internal.v1.SurvivingReplica;
 import io.millrace.internal.v1.SurvivingReplica.Copy;
 import io.millrace.internal.v1.SurvivingReplica.Voter;
 import io.millrace.internal.v1.SurvivorReport;
+import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.mode.WriteMode;
+import io.millrace.replication.state.queue.QueueChange;
+import io.millrace.replication.state.queue.QueueCommands;
+import io.millrace.replication.state.queue.QueueRows;
+import io.millrace.replication.state.recovery.OffsetGap;
 import io.millrace.replication.state.recovery.ShardContents;
+import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.FencedRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.ReassignmentRow;
@@ -36,6 +43,7 @@ import io.millrace.replication.state.row.Slots;
 import io.millrace.replication.state.row.TransactionRows;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.replication.state.transaction.Transaction;
+import io.millrace.storage.Extent;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.IndexConfig;
@@ -46,6 +54,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -393,6 +402,31 @@ final class RecoveryPlannerTest {
     }
 
     @Test
+    void aGapBeginsTheNewEpochAtTheSurvivorsEndAndIsNoBacklog() {
+        int size = 1_000_000_000;
+        UUID queue = new UUID(4, 4);
+        PartitionId mirror = new PartitionId(new UUID(3, 3), 0);
+        try (PartitionIndex.Transaction rows = sourceIndex.begin()) {
+            Partition before = partition(rows, MOVED_BASE, END);
+            PartitionRow.create(rows, before);
+            PartitionRow.create(
+                    rows,
+                    Partition.fresh(
+                            new ShardCommand.NewPartition(mirror, 0, 0, WriteMode.MIRROR, 1),
+                            ShardRow.takeHandle(rows)));
+            var unused = QueueCommands.apply(before.handle(), queue, new QueueChange.Attach(true), 0, END, 0, rows);
+
+            new OffsetGap(size, true)
+                    .apply(rows, 7, 9, Set.of(MOVED, mirror), payload -> new Extent(1, 64, payload.remaining()));
+
+            assertThat(PartitionRow.all(rows)).extracting(Partition::logEnd).containsExactly(END + size, 0L);
+            assertThat(EpochRow.all(rows, before.handle())).containsExactly(new EpochStart(MOVED_BASE + 7, END));
+            assertThat(QueueRows.countSettled(rows, before.handle(), queue, 0, END + size))
+                    .isEqualTo(size);
+        }
+    }
+
+    @Test
     void theLogWithTheHighestTermContinuesBeyondAllOthers() {
         RecoveryPlan plan = RecoveryPlanner.plan(input(
                         List.of(4, 5),
@@ -455,6 +489,8 @@ final class RecoveryPlannerTest {
         assertRefused(input(List.of(4), first).addShards(1), "neither lost nor reported: 5");
         assertRefused(input(List.of(1), first), "Broker 1 is listed in --lost");
         assertRefused(input(List.of(9), first), "no broker 9");
+        assertRefused(input(List.of(4, 5), first).addShards(1).setOffsetGap(-1), "--offset-gap must be");
+        assertRefused(input(List.of(4, 5), first).addShards(1).setOffsetGap(1_000_000_001), "--offset-gap must be");
         assertRefused(input(List.of(4, 5), first).addShards(7), "no data shard 7");
         assertRefused(input(List.of(2, 3, 4, 5), first).addShards(1), "Omit --shard");
         assertRefused(input(List.of(2, 3, 4, 5), first), "no readable replica left: 2");

@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
             "",
             "Examples:",
             "  millrace cluster recover /var/lib/millrace --lost 2,3 --dry-run",
-            "  millrace cluster recover /var/lib/millrace --lost 2,3",
+            "  millrace cluster recover /var/lib/millrace --lost 2,3 --offset-gap 1000000000",
             "  millrace cluster recover /var/lib/millrace --report broker-1.report",
             "  millrace cluster recover /var/lib/millrace --lost 4,5 --shard 3 --with broker-1.report",
             "",
@@ -80,6 +80,14 @@ public final class RecoverCommand implements Callable<Integer> {
     private boolean allowsEmpty;
 
     @Option(
+            names = "--offset-gap",
+            paramLabel = "N",
+            description =
+                    "Skip N offsets in each recovered partition, so that readers that were ahead miss no new record."
+                            + " Choose more than a partition can have lost, up to 1000000000. Default: reuse the offsets.")
+    private int offsetGap;
+
+    @Option(
             names = {"--dry-run", "--validate-only"},
             description = "Print the plan and what may be missing, and change nothing.")
     private boolean isDryRun;
@@ -111,7 +119,13 @@ public final class RecoverCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        if (report != null && !(lost.isEmpty() && shards.isEmpty() && reports.isEmpty() && !allowsEmpty && !isDryRun)) {
+        if (report != null
+                && !(lost.isEmpty()
+                        && shards.isEmpty()
+                        && reports.isEmpty()
+                        && !allowsEmpty
+                        && offsetGap == 0
+                        && !isDryRun)) {
             throw new ParameterException(
                     spec.commandLine(), "--report cannot be combined with the options of a recovery.");
         }
@@ -157,6 +171,7 @@ public final class RecoverCommand implements Callable<Integer> {
                 .addAllLostBrokers(lost)
                 .addAllShards(shards)
                 .setAllowEmpty(allowsEmpty)
+                .setOffsetGap(offsetGap)
                 .addAllReports(reports.stream().map(RecoverCommand::readReport).toList())
                 .build();
         DirectoryRecovery recovery = DirectoryRecovery.plan(directory, request, time);
