@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Describes a {@link RecoveryPlan} for the operator: what continues, and what may be missing. Pure. */
 final class PlanText {
@@ -26,8 +27,8 @@ final class PlanText {
             return List.of("Nothing to recover: the surviving replicas have a majority. Start their brokers.");
         }
         List<String> lines = new ArrayList<>();
-        lines.add("Plan " + plan.name() + " for cluster "
-                + plan.before().clusterId() + ". It must be the same on every survivor.");
+        lines.add("Plan " + plan.name() + " for cluster " + plan.before().clusterId()
+                + ". It must be the same on every survivor.");
         for (RecoveryPlan.Part part : plan.shards()) {
             lines.add("");
             lines.add(heading(part));
@@ -37,13 +38,16 @@ final class PlanText {
                 partitions(plan.after(), part, lines);
             }
         }
+        plan.untouched().forEach(replica -> unknownTopics(plan.after(), replica, lines));
         lines.add("");
         lines.add(
-                "Later offset commits, acks and erasures in these shards may be missing too. Their transactional producers are");
+                "Later offset commits, acks and erasures in recovered shards may be missing too. Their transactional producers are");
         lines.add("fenced, open transactions are aborted, and a recent transaction may be present in part.");
-        lines.add(plan.gap().size() > 0
-                ? "Their writable partitions skip " + plan.gap().size() + " offsets. Readers without leader epochs continue at the first new record, without an error."
-                : "New records reuse the offsets of lost ones, so readers without leader epochs can skip them. To prevent that, add --offset-gap.");
+        lines.add(
+                plan.gap().size() > 0
+                        ? "Their writable partitions skip " + plan.gap().size()
+                                + " offsets. Readers without leader epochs continue at the first new record, without an error."
+                        : "New records reuse the offsets of lost ones, so readers without leader epochs can skip them. To prevent that, add --offset-gap.");
         lines.addAll(repetitions(plan));
         if (!plan.lostDirectories().isEmpty()) {
             lines.add("The data directories of these brokers are refused from now on: "
@@ -100,9 +104,7 @@ final class PlanText {
             return shard + " starts EMPTY on broker " + part.broker() + ".";
         }
         return shard + " continues on broker " + part.broker() + ", from entry " + source.getLastIndex()
-                + (source.getTimeMicros() > 0
-                        ? " of about " + instant(source.getTimeMicros())
-                        : "")
+                + (source.getTimeMicros() > 0 ? " of about " + instant(source.getTimeMicros()) : "")
                 + (source.getDamage().isEmpty()
                         ? "."
                         : ". The replica is damaged: " + source.getDamage()
@@ -117,10 +119,7 @@ final class PlanText {
             PartitionId id = ShardContents.id(copy);
             Topic topic = image.topic(id.topic());
             if (topic == null || alignment.renamed().containsKey(id)) {
-                unserved.add("  " + (topic == null ? "unknown topic" : topic.qualifiedName()) + "/" + id.number()
-                        + ": a copy that ends at offset " + copy.getLogEnd()
-                        + " is kept, but not served. Export it as topic "
-                        + alignment.renamed().getOrDefault(id, id).topic());
+                unserved.add(unserved(topic, copy, alignment.renamed().getOrDefault(id, id)));
             } else if (!alignment.deleted().contains(id)) {
                 ends.put(id, copy.getLogEnd());
             }
@@ -134,11 +133,31 @@ final class PlanText {
                                     ? "records from offset " + ends.get(id) + " on may be missing"
                                     : "all records are missing"));
                     if (topic.name().equals(SchemasTopic.NAME) && !ends.containsKey(id)) {
-                        lines.add("    Records that use these schemas cannot be decoded until you restore this topic. New schemas skip their IDs.");
+                        lines.add(
+                                "    Records that use these schemas cannot be decoded until you restore this topic. New schemas skip their IDs.");
                     }
                 }
             }
         }
         lines.addAll(unserved);
+    }
+
+    private static void unknownTopics(ClusterImage image, Survivors.Replica replica, List<String> lines) {
+        List<Copy> unknown = replica.state().getPartitionsList().stream()
+                .filter(copy -> image.topic(ShardContents.id(copy).topic()) == null)
+                .toList();
+        if (!unknown.isEmpty()) {
+            lines.add("");
+            lines.add("Shard " + replica.state().getShard()
+                    + " needs no recovery, but has topics that the metadata lacks. Broker " + replica.broker()
+                    + " has its newest log.");
+            unknown.forEach(copy -> lines.add(unserved(null, copy, ShardContents.id(copy))));
+        }
+    }
+
+    private static String unserved(@Nullable Topic topic, Copy copy, PartitionId kept) {
+        return "  " + (topic == null ? "unknown topic" : topic.qualifiedName()) + "/" + kept.number()
+                + ": a copy that ends at offset " + copy.getLogEnd() + " is kept, but not served. Export it as topic "
+                + kept.topic();
     }
 }

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param before the newest surviving metadata
  * @param after the metadata to continue with; the same as {@code before} unless the metadata shard is recovered
  * @param shards those that are recovered, in the order of their IDs
+ * @param untouched the newest replicas of the data shards that keep their majority, if the metadata is recovered
  * @param lostDirectories the incarnations to fence, by broker
  */
 record RecoveryPlan(
@@ -27,6 +28,7 @@ record RecoveryPlan(
         ClusterImage before,
         ClusterImage after,
         List<Part> shards,
+        List<Survivors.Replica> untouched,
         SortedMap<Integer, Integer> lostDirectories,
         OffsetGap gap) {
     /**

@@ -130,6 +130,7 @@ final class RecoveryPlanner {
 
     private RecoveryPlan plan() {
         List<RecoveryPlan.Part> parts = new ArrayList<>();
+        List<Survivors.Replica> untouched = new ArrayList<>();
         if (recoversMetadata) {
             parts.add(part(ShardEntry.METADATA_SHARD, NO_CHANGE));
         }
@@ -143,6 +144,8 @@ final class RecoveryPlanner {
             if (!survivors.hasMajority(shard) || (recoversMetadata && disagrees(state, alignment))) {
                 checkMetadataIsCurrent(state);
                 parts.add(part(shard, alignment));
+            } else if (recoversMetadata && newest != null) {
+                untouched.add(newest);
             }
         }
         List<Integer> empty = parts.stream()
@@ -158,7 +161,7 @@ final class RecoveryPlanner {
         survivors.image().brokers().values().stream()
                 .filter(broker -> survivors.lost().contains(broker.id()))
                 .forEach(broker -> lost.put(broker.id(), broker.incarnation()));
-        return new RecoveryPlan(id, survivors.image(), image, parts, lost, gap());
+        return new RecoveryPlan(id, survivors.image(), image, parts, untouched, lost, gap());
     }
 
     private OffsetGap gap() {
@@ -168,7 +171,8 @@ final class RecoveryPlanner {
         }
         if (!writesRuns
                 && input.getOffsetGap() > MAX_OFFSET_GAP_WITHOUT_RUNS
-                && image.topics().all().stream().anyMatch(topic -> !topic.queues().isEmpty())) {
+                && image.topics().all().stream()
+                        .anyMatch(topic -> !topic.queues().isEmpty())) {
             throw Survivors.refused("The upgrade is not finalized, so queues need a bit for each skipped offset. Use an"
                     + " --offset-gap of at most " + MAX_OFFSET_GAP_WITHOUT_RUNS + ".");
         }

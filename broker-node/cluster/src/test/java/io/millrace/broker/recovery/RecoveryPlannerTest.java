@@ -427,6 +427,20 @@ final class RecoveryPlannerTest {
     }
 
     @Test
+    void thePlanListsUnplacedRecordsOfAShardThatKeepsItsMajority() {
+        UUID unknown = new UUID(3, 3);
+        RecoveryPlan plan = RecoveryPlanner.plan(input(
+                        List.of(2, 3, 5),
+                        first(image(MetadataStage.BEFORE), replica(1, 1, 1, 9, 1, 4, 5), replica(2, 1, 1, 8, 1, 4, 5)),
+                        report(4, with(replica(2, 4, 1, 9, 1, 4, 5), unknown)))
+                .build());
+
+        assertThat(plan.shards()).extracting(RecoveryPlan.Part::shard).containsExactly(0, 1);
+        assertThat(String.join(" ", PlanText.of(plan)))
+                .contains("Shard 2 needs no recovery", "Broker 4 has its newest log", "Export it as topic " + unknown);
+    }
+
+    @Test
     void theLogWithTheHighestTermContinuesBeyondAllOthers() {
         RecoveryPlan plan = RecoveryPlanner.plan(input(
                         List.of(4, 5),
