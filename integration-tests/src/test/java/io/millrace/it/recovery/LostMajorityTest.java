@@ -38,6 +38,7 @@ import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import io.millrace.time.Time;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -193,7 +194,8 @@ final class LostMajorityTest {
             assertThat(recoverAnswering("recover", survivor).out())
                     .contains("was interrupted", "Broker 1 is recovered");
             Map<Path, Integer> recovered = checksums(survivor);
-            assertThat(mustRecover(survivor, "--lost", "3,2", "--offset-gap", "1000")).contains("Broker 1 is recovered");
+            assertThat(mustRecover(survivor, "--lost", "3,2", "--offset-gap", "1000"))
+                    .contains("Broker 1 is recovered");
             assertThat(checksums(survivor)).isEqualTo(recovered);
 
             // The lost brokers have a majority of their own, until the survivor calls them from its new address.
@@ -231,8 +233,11 @@ final class LostMajorityTest {
 
     /** Each attempt gets one step further. Returns the number of steps, all of which are done except the last. */
     private static int interruptAfterEachStep(TestCluster cluster) {
-        RecoveryInput request =
-                RecoveryInput.newBuilder().addLostBrokers(2).addLostBrokers(3).setOffsetGap(1_000).build();
+        RecoveryInput request = RecoveryInput.newBuilder()
+                .addLostBrokers(2)
+                .addLostBrokers(3)
+                .setOffsetGap(1_000)
+                .build();
         List<String> steps = new ArrayList<>();
         while (!steps.contains("Recorded the lost brokers.")) {
             try (DataDirectory directory = DataDirectory.openForRecovery(cluster.directory(1), 1, new Random())) {
@@ -310,6 +315,21 @@ final class LostMajorityTest {
         }
     }
 
+    /** Damages an early record in a copy of the directory whose replica of shard 1 is chosen. */
+    private void assertPlanNamesDamage(Path chosen, String[] options) throws IOException {
+        Path copy = DiskImage.copy(chosen, root.resolve("damaged"));
+        try (Stream<Path> files = Files.walk(copy.resolve("shards/1"))) {
+            for (Path file :
+                    files.filter(one -> one.toString().endsWith(".seg")).toList()) {
+                String bytes = Files.readString(file, StandardCharsets.ISO_8859_1);
+                Files.writeString(file, bytes.replace("early-3", "EARLY-3"), StandardCharsets.ISO_8859_1);
+            }
+        }
+        assertThat(recover(copy, TestBroker.concat(options, "--dry-run")).out())
+                .contains(
+                        "Shard 1 continues on broker 2", "Shard 1 has DAMAGED records on broker 2", "in-1/0: offsets");
+    }
+
     @Test
     void singleShardsAreRecoveredWhileTheOthersRun() throws IOException {
         try (TestCluster cluster = TestCluster.start(root, 3, SETTINGS);
@@ -354,11 +374,13 @@ final class LostMajorityTest {
             assertThat(recover(cluster.directory(1), options).err())
                     .contains("--allow-empty", "Shard 2 on broker 1: its index is missing");
             options = TestBroker.concat(options, "--allow-empty");
+            assertPlanNamesDamage(cluster.directory(2), options);
             String plan = mustRecover(cluster.directory(1), options);
             assertThat(plan)
                     .contains("Shard 1 continues on broker 2", "Shard 2 starts EMPTY on broker 1")
                     .doesNotContain("Shard 0", "Shard 3");
             assertThat(mustRecover(cluster.directory(2), options))
+                    .doesNotContain("DAMAGED")
                     .startsWith(plan.lines().findFirst().orElseThrow());
 
             cluster.start(1);

@@ -48,6 +48,7 @@ public final class DirectoryRecovery {
     private final RecoveryInput input;
     private final RecoveryPlan plan;
     private final State state;
+    private final List<String> description;
 
     /** How far the recovery had come before this object was created. */
     public enum State {
@@ -62,6 +63,9 @@ public final class DirectoryRecovery {
         this.input = input;
         this.plan = RecoveryPlanner.plan(input);
         this.state = state;
+        List<String> damage = state == State.NEW ? RecordDamage.of(directory, plan, time) : List.of();
+        this.description =
+                Stream.concat(PlanText.of(plan).stream(), damage.stream()).toList();
     }
 
     /** Returns the report of a directory. After a recovery has changed the directory, it is the one from before. */
@@ -126,8 +130,9 @@ public final class DirectoryRecovery {
         return plan.shards().isEmpty();
     }
 
+    /** Returns the plan, followed by the damage that only this survivor can find. */
     public List<String> description() {
-        return PlanText.of(plan);
+        return description;
     }
 
     /**
@@ -222,8 +227,7 @@ public final class DirectoryRecovery {
 
     /** Keeps the unreadable files of a shard that starts empty. */
     private void setAside(RecoveryPlan.Part part, Path replica) throws IOException {
-        Path aside = replica.resolveSibling(
-                part.shard() + ".before-" + plan.name());
+        Path aside = replica.resolveSibling(part.shard() + ".before-" + plan.name());
         DiskFiles files = DiskFiles.buffered();
         if (part.holders().contains(part.broker()) && !Files.exists(aside)) {
             files.createDirectories(replica);
@@ -246,8 +250,13 @@ public final class DirectoryRecovery {
                             part.raftIndex(),
                             part.timeMicros(),
                             PartitionSteps.creation(part.shard(), topics));
-            plan.gap().apply(rows, part.term(), part.raftIndex(), part.alignment().owned().keySet(),
-                    payload -> replica.append(part.term(), part.raftIndex(), payload));
+            plan.gap()
+                    .apply(
+                            rows,
+                            part.term(),
+                            part.raftIndex(),
+                            part.alignment().owned().keySet(),
+                            payload -> replica.append(part.term(), part.raftIndex(), payload));
         }
     }
 }
