@@ -11,7 +11,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Futures;
+import io.grpc.ManagedChannel;
+import io.millrace.client.Access;
 import io.millrace.client.Backups;
+import io.millrace.client.ClientConfig;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.Consumer;
 import io.millrace.client.Millrace;
@@ -20,18 +23,29 @@ import io.millrace.client.NewTopic;
 import io.millrace.client.OffsetOutOfRangeException;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
+import io.millrace.client.Schemas;
 import io.millrace.client.TopicPartition;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.StoredBookmarks;
 import io.millrace.it.cluster.CliTool;
+import io.millrace.it.cluster.Credentials;
 import io.millrace.it.cluster.ForkedCluster;
+import io.millrace.it.load.Program;
+import io.millrace.it.thirdparty.CommandLines;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.DirectoryStore;
+import io.millrace.storage.file.Directories;
+import io.millrace.testing.DiskImage;
 import io.millrace.testing.FullStage;
+import io.millrace.testing.Nightly;
+import io.millrace.v1.FetchServiceGrpc;
+import io.millrace.v1.StartPoint;
+import io.millrace.v1.SubscribeRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -39,8 +53,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.LogTruncationException;
@@ -163,6 +180,132 @@ final class LostMajorityIT {
                 assertLostBrokersAreFenced(cluster);
             }
         }
+    }
+
+    @Test
+    @Nightly
+    void whatASecuredSurvivorHasMissedIsHarmlessOrNamed() throws Exception {
+        try (ForkedCluster cluster = ForkedCluster.in(home)
+                        .onLoopback()
+                        .secured()
+                        .withKafka()
+                        .settings("storage.shards=1", "audit.file=audit.log")
+                        .start();
+                MillraceClient client = Millrace.connect(cluster.credentials()
+                        .login(ClientConfig.builder().bootstrap(cluster.bootstrap()))
+                        .build())) {
+            cluster.awaitHealthy();
+            Stream.of("orders", "people").forEach(topic -> cluster.createTopic(NewTopic.of(topic, 1)));
+            var unusedUser = client.access().createUser("eve", null, List.of(), false);
+            int dollars = register(client, "dollars");
+
+            Path metadata = snapshot(cluster, 0, "shards/0");
+            write(client, "orders", "early", 20);
+            write(client, "people", "person", 2);
+            Path survivor = snapshot(cluster, 1, "");
+            write(client, "orders", "lost", 5);
+            int euros = register(client, "euros");
+            Instant revoked = Instant.now();
+            client.access().deleteUser("eve");
+            var unusedReceipt = client.admin().eraseRecord(new TopicPartition("people", 0), 0, progress -> {});
+            cluster.ids().forEach(cluster::kill);
+            Directories.delete(cluster.data(1));
+            Directories.delete(survivor.resolve("shards/0"));
+            Files.move(metadata, survivor.resolve("shards/0"));
+            Files.move(survivor, cluster.data(1));
+
+            String plan = run(cluster, "cluster recover");
+            cluster.restart(1);
+            cluster.awaitReady(1);
+
+            List<String> added = write(client, "orders", "new", 10);
+            assertThat(subscribe(cluster, 25)).isEqualTo(added);
+            assertThat(kcat(cluster, 25)).isEqualTo(added);
+            assertThat(register(client, "cents")).isGreaterThan(euros);
+            assertThat(register(client, "dollars")).isEqualTo(dollars);
+            assertThat(client.access().users()).extracting(Access.User::name).contains("eve");
+            assertThat(read(client, "people")).hasSize(2);
+            assertRepetitionsAreNamed(cluster, plan, revoked);
+        }
+    }
+
+    /** Copies a part of broker 1's data directory as a crash would leave it, once that broker has all entries of a shard. */
+    private Path snapshot(ForkedCluster cluster, int shard, String part) throws IOException {
+        awaitReplicated(cluster, shard);
+        cluster.pause(1);
+        Path copy = DiskImage.copy(cluster.data(1).resolve(part), home.resolve("snapshot-" + shard));
+        cluster.resume(1);
+        cluster.awaitHealthy();
+        return copy;
+    }
+
+    private static int register(MillraceClient client, String field) {
+        String text = "{'type':'record','name':'Price','fields':[{'name':'" + field + "','type':'int'}]}";
+        return client.schemas()
+                .register(field, new Schemas.Source(Schemas.Type.AVRO, text.replace('\'', '"'), List.of()))
+                .id();
+    }
+
+    /** Reads the orders as a program does that has stored only an offset. */
+    private static List<String> subscribe(ForkedCluster cluster, long offset) {
+        ManagedChannel channel = cluster.credentials().grpcChannel(cluster.bootstrap(1));
+        try {
+            List<String> values = new ArrayList<>();
+            FetchServiceGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                    .subscribe(SubscribeRequest.newBuilder()
+                            .setTopic("orders")
+                            .setFrom(StartPoint.newBuilder().setOffset(offset))
+                            .setStopAtEnd(true)
+                            .build())
+                    .forEachRemaining(response -> response.getRecordsList()
+                            .forEach(one -> values.add(one.getValue().toStringUtf8())));
+            return values;
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    private List<String> kcat(ForkedCluster cluster, long offset) throws IOException {
+        Path login = Files.write(
+                home.resolve("kcat.conf"),
+                List.of(
+                        "security.protocol=SASL_SSL",
+                        "ssl.ca.location="
+                                + cluster.credentials().kafkaProperties().get("ssl.truststore.location"),
+                        "sasl.mechanism=PLAIN",
+                        "sasl.username=" + Credentials.USER,
+                        "sasl.password=" + cluster.credentials().token()));
+        List<String> command = new ArrayList<>(CommandLines.kcat(
+                cluster.kafkaBootstrap().split(",", -1)[0], "-C -E -e -q -m 60 -t orders -p 0 -o " + offset));
+        command.addAll(List.of("-F", login.toString()));
+        try (Program kcat = Program.start(home, Map.of(), command)) {
+            assertThat(kcat.awaitEnd(PATIENCE)).as(kcat.output()).isZero();
+            return kcat.lines("new-");
+        }
+    }
+
+    /** Checks the printed plan, the stored one, the log, and the only entry of the audit log. */
+    private static void assertRepetitionsAreNamed(ForkedCluster cluster, String plan, Instant missed)
+            throws IOException {
+        List<String> entries = Files.readAllLines(cluster.data(1).resolve("audit.log")).stream()
+                .filter(line -> line.contains("was recovered"))
+                .toList();
+        assertThat(entries).hasSize(1);
+        String stored = Files.readString(cluster.data(1).resolve(find("(recovery-\\w+\\.txt)", entries.get(0))));
+        assertThat(plan).contains(stored);
+        for (String text : List.of(stored, entries.get(0), Files.readString(cluster.log(1)))) {
+            for (String what : List.of("revocations", "erasures")) {
+                assertThat(Instant.parse(find("Repeat the " + what + " since (\\S+Z)", text)))
+                        .isBetween(missed.minus(Duration.ofHours(1)), missed);
+            }
+        }
+    }
+
+    private static String find(String pattern, String text) {
+        Matcher found = Pattern.compile(pattern).matcher(text);
+        assertThat(found.find()).as("%s in %s", pattern, text).isTrue();
+        return found.group(1);
     }
 
     /** Waits until broker 1 has what a shard has applied by now. The other two can acknowledge records without it. */
