@@ -85,6 +85,11 @@ final class BufferedFile implements LogFile {
     }
 
     @Override
+    public boolean isBuffered() {
+        return true;
+    }
+
+    @Override
     public void truncate(long bytes) throws IOException {
         channel.truncate(bytes);
     }

@@ -45,6 +45,11 @@ final class DirectFile implements LogFile {
     }
 
     @Override
+    public boolean isBuffered() {
+        return false;
+    }
+
+    @Override
     public void truncate(long bytes) throws IOException {
         channel.truncate(bytes);
     }

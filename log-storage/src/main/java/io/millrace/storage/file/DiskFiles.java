@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The file system of the machine. Files are written with direct I/O if the file system supports it. With the page cache
  * each byte costs a first access to memory, and after a failed force the cache shows bytes that are not on the disk. On
- * other file systems (tmpfs) writes are buffered, which is logged once. The first read of a range also bypasses the
+ * other file systems (tmpfs, ZFS) writes are buffered, which is logged once. The first read of a range also bypasses the
  * page cache.
  */
 public final class DiskFiles implements FileOps {
@@ -82,22 +82,30 @@ public final class DiskFiles implements FileOps {
     }
 
     private LogFile openForWriting(Path file) throws IOException {
-        if (direct && DIRECT != null && Files.getFileStore(file).getBlockSize() <= ALIGNMENT) {
+        if (direct && DIRECT != null) {
+            long blockBytes = Files.getFileStore(file).getBlockSize();
             try {
-                return new DirectFile(channel(file, StandardOpenOption.READ, StandardOpenOption.WRITE, DIRECT));
+                if (blockBytes <= ALIGNMENT) {
+                    return new DirectFile(channel(file, StandardOpenOption.READ, StandardOpenOption.WRITE, DIRECT));
+                }
+                warnOnce(file, "its block size of " + blockBytes + " bytes exceeds " + ALIGNMENT);
             } catch (IOException | UnsupportedOperationException e) {
                 if (!Files.isRegularFile(file)) {
                     throw e;
                 }
-                if (refusalLogged.compareAndSet(false, true)) {
-                    LOG.warn(
-                            "The file system of {} does not support direct I/O ({}); writes will use the page cache",
-                            file,
-                            e);
-                }
+                warnOnce(file, e.toString());
             }
         }
         return new BufferedFile(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+    }
+
+    private void warnOnce(Path file, String reason) {
+        if (refusalLogged.compareAndSet(false, true)) {
+            LOG.warn(
+                    "The file system of {} does not support direct I/O ({}); writes will use the page cache",
+                    file,
+                    reason);
+        }
     }
 
     static FileChannel channel(Path file, OpenOption... options) throws IOException {

@@ -71,6 +71,11 @@ public interface FileOps {
     /** Returns the free bytes of the file system of a path. */
     long usableBytes(Path path) throws IOException;
 
+    /** Rounds a length up to a multiple of {@link #ALIGNMENT}. */
+    static int aligned(int bytes) {
+        return (bytes + ALIGNMENT - 1) & -ALIGNMENT;
+    }
+
     /** Returns a direct buffer with address and capacity aligned to {@link #ALIGNMENT}. */
     static ByteBuffer alignedBuffer(int bytes) {
         if (bytes % ALIGNMENT != 0) {

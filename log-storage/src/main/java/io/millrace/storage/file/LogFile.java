@@ -30,6 +30,13 @@ public interface LogFile extends Closeable {
     /** Makes the written bytes and the file size durable, and with {@code metadata} all other metadata of the file. */
     void force(boolean metadata) throws IOException;
 
+    /**
+     * Returns whether writes go through the page cache. After a failed fsync, Linux marks the pages clean: reads return
+     * bytes that are not on the device, and no later fsync writes them. So the bytes of an earlier process become durable
+     * only if they are written again.
+     */
+    boolean isBuffered();
+
     void truncate(long bytes) throws IOException;
 
     long size() throws IOException;

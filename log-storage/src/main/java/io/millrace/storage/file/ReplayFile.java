@@ -137,6 +137,11 @@ final class ReplayFile implements LogFile {
     }
 
     @Override
+    public boolean isBuffered() {
+        return true;
+    }
+
+    @Override
     public void truncate(long bytes) throws IOException {
         cached.truncate(bytes);
     }

@@ -102,6 +102,11 @@ public record TimedForces(FileOps files, LongSupplier nanos, LongConsumer forced
         }
 
         @Override
+        public boolean isBuffered() {
+            return file.isBuffered();
+        }
+
+        @Override
         public void truncate(long bytes) throws IOException {
             file.truncate(bytes);
         }

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the frames of one segment file and validates each of them, including the payload. Not thread safe.
  *
- * <p>It reads aligned blocks. So a file opened for writing is read from the device, and not from a page cache that may
- * be wrong after a failed force.
+ * <p>It reads aligned blocks. So a file opened for writing with direct I/O is read from the device, and not from a page
+ * cache that may be wrong after a failed force.
  */
 final class FrameScanner {
     private static final int WINDOW_BYTES = 1 << 20;

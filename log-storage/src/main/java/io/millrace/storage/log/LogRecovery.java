@@ -31,6 +31,7 @@ import org.slf4j.LoggerFactory;
  *   <li>List the files, including those with an incomplete deletion.
  *   <li>Reject a log with missing files. If a file ends before the last applied frame, continue in a new file:
  *       readers of the damaged part get an error, all others are served.
+ *   <li>Without direct I/O, write the {@link LastFlush} again.
  *   <li>Scan the frames after the last applied one. Earlier bytes are trusted and not read.
  *   <li>At the first invalid frame, distinguish a torn flush from damage: truncate a torn flush, and treat damage as
  *       {@link OnDamage} says.
@@ -263,6 +264,9 @@ final class LogRecovery {
             LogFile opened = fileOps.open(directory.resolve(SegmentName.of(file)), FileOps.Access.WRITE);
             boolean goesOn = false;
             try {
+                if (file == last && opened.isBuffered()) {
+                    LastFlush.writeAgain(opened, file, file == from.file() ? from.position() : 0, window);
+                }
                 Walk walk = walk(opened, file, file < last);
                 scannedBytes += walk.scannedBytes;
                 if (walk.headerTorn) {

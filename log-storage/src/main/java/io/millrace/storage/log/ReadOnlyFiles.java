@@ -37,6 +37,11 @@ record ReadOnlyFiles(FileOps files) implements FileOps {
         public void force(boolean metadata) {}
 
         @Override
+        public boolean isBuffered() {
+            return false;
+        }
+
+        @Override
         public void truncate(long bytes) {}
 
         @Override

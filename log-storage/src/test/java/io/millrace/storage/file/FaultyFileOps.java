@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>What it holds against its user: names that were not forced with their directory come and go in the order in which they were made; of bytes
  * that were not forced any sectors may survive a power failure, also late ones without the early ones; after a failed force the bytes it was
  * to make durable are still in the page cache, for {@link FileOps.Access#READ}, but not on the device, and no later force brings them there.
+ * The kernel may evict them at any time.
  */
 public final class FaultyFileOps implements FileOps {
     /** Unit in which a write is torn. */
@@ -75,7 +76,28 @@ public final class FaultyFileOps implements FileOps {
     @GuardedBy("lock")
     private int lives;
 
+    private volatile boolean isBuffered;
+
     // ---- what a test does to it
+
+    /** Files that are opened for writing are read through the page cache too. */
+    public void refuseDirectIo() {
+        isBuffered = true;
+    }
+
+    /** Evicts some of the sectors that a failed force has left in the page cache. Reads then return what the device has. */
+    public void evict(RandomGenerator random) {
+        synchronized (lock) {
+            names.values().forEach(content -> content.evict(random));
+        }
+    }
+
+    /** Runs an action before the n-th operation of a kind from now on. */
+    public void beforeNth(Operation operation, int n, Runnable action) {
+        Fault fault = new Fault(operation, n, null);
+        fault.action = action;
+        addFault(fault);
+    }
 
     /** The process dies: open files are dead. The machine goes on, so everything written is read again, durable or not. */
     public void kill() {
@@ -374,6 +396,10 @@ public final class FaultyFileOps implements FileOps {
         if (met == null) {
             return;
         }
+        if (met.action != null) {
+            met.action.run();
+            return;
+        }
         Hang hang = met.hang;
         if (hang == null) {
             throw new InjectedFault(operation + " of " + file.getFileName() + ": Input/output error");
@@ -400,6 +426,9 @@ public final class FaultyFileOps implements FileOps {
         final @Nullable Operation operation;
         final @Nullable Hang hang;
         int left;
+
+        @Nullable
+        Runnable action;
 
         Fault(@Nullable Operation operation, int n, @Nullable Hang hang) {
             this.operation = operation;
@@ -493,6 +522,17 @@ public final class FaultyFileOps implements FileOps {
             unforced.clear();
         }
 
+        void evict(RandomGenerator random) {
+            durable = Arrays.copyOf(durable, Math.max(durable.length, bytes.length));
+            for (int sector : cachedOnly.stream().toArray()) {
+                int at = sector * SECTOR;
+                if (at < size && random.nextInt(8) == 0) {
+                    System.arraycopy(durable, at, bytes, at, Math.min(SECTOR, size - at));
+                    cachedOnly.clear(sector);
+                }
+            }
+        }
+
         void dropUnforced() {
             bytes = durable.clone();
             size = durableSize;
@@ -574,7 +614,7 @@ public final class FaultyFileOps implements FileOps {
             synchronized (lock) {
                 checkOpen();
                 int count = (int) Math.max(0, Math.min(target.remaining(), content.size - position));
-                content.read(target, (int) position, count, access == Access.WRITE);
+                content.read(target, (int) position, count, !isBuffered());
                 return count;
             }
         }
@@ -593,6 +633,11 @@ public final class FaultyFileOps implements FileOps {
                 checkOpen();
                 content.force();
             }
+        }
+
+        @Override
+        public boolean isBuffered() {
+            return isBuffered || access == Access.READ;
         }
 
         @Override

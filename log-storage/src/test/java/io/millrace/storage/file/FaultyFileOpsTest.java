@@ -111,6 +111,24 @@ class FaultyFileOpsTest {
     }
 
     @Test
+    void showsWhatAFailedForceHasDroppedUntilItIsEvicted() throws IOException {
+        disk.refuseDirectIo();
+        LogFile file = disk.create(FILE);
+        file.write(block(1), 0);
+        disk.failNth(Operation.FORCE, 1);
+        assertThatThrownBy(() -> file.force(true)).isInstanceOf(InjectedFault.class);
+        ByteBuffer read = FileOps.alignedBuffer(FileOps.ALIGNMENT);
+        file.read(read, 0);
+        assertThat(read.flip()).isEqualTo(block(1));
+
+        SplittableRandom random = new SplittableRandom(1);
+        for (int i = 0; i < 100; i++) {
+            disk.evict(random);
+        }
+        assertThat(disk.bytes(FILE)).containsOnly(0);
+    }
+
+    @Test
     void failsTheNthOperationAndAFullDisk() throws IOException {
         LogFile file = disk.create(FILE);
         disk.failNth(Operation.WRITE, 2);

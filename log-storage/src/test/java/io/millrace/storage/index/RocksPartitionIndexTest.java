@@ -127,6 +127,21 @@ class RocksPartitionIndexTest extends PartitionIndexContract {
         }
     }
 
+    /** After a failed fsync, the end of the old manifest may be only in the page cache. */
+    @Test
+    void eachStartWritesANewManifest() throws Exception {
+        Path place = directory.resolve("restarted");
+        String before = "";
+        for (int start = 0; start < 3; start++) {
+            try (PartitionIndex index = PartitionIndexes.open(place, IndexConfig.DEFAULT, memory, NO_FAILURE)) {
+                String manifest = Files.readString(place.resolve("CURRENT"));
+                assertThat(manifest).isNotEqualTo(before);
+                index.flush();
+                before = Files.readString(place.resolve("CURRENT"));
+            }
+        }
+    }
+
     /** Closing flushes nothing; a real death of the process is in IndexKillTest. */
     @Override
     PartitionIndex crash(PartitionIndex index) {

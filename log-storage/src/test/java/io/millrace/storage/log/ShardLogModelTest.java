@@ -70,6 +70,18 @@ class ShardLogModelTest {
     @Seeds(40)
     @AlsoNightly
     void keepsWhatWasFlushedThroughCrashesAndFaults(long seed) {
+        run(seed);
+    }
+
+    /** A restart after a failed fsync finds frames in the page cache that the device does not have. */
+    @Seeds(30)
+    @AlsoNightly
+    void keepsWhatARestartHasFoundInThePageCache(long seed) {
+        disk.refuseDirectIo();
+        run(seed);
+    }
+
+    private void run(long seed) {
         random = new SplittableRandom(seed);
         opened = open();
         for (int step = 0; step < STEPS; step++) {
@@ -99,6 +111,7 @@ class ShardLogModelTest {
         } else if (choice < 97) {
             crashInFlush();
         } else if (choice < 98) {
+            append();
             crashInRecovery();
         } else {
             checkAll();
@@ -244,12 +257,15 @@ class ShardLogModelTest {
                             again -> assertThat(again.kind()).isEqualTo(StorageException.Kind.CLOSED));
             assertThat(failStops).isEqualTo(before + 1);
         }
-        crash();
+        if (random.nextBoolean()) {
+            crash();
+        } else {
+            crashInRecovery();
+        }
     }
 
     /** A fault while the log is opened, once or twice. */
     private void crashInRecovery() {
-        append();
         log().close();
         loseMemory();
         for (int i = random.nextInt(1, 3); i > 0; i--) {
@@ -278,7 +294,10 @@ class ShardLogModelTest {
     }
 
     private void reopen() {
+        SplittableRandom evictions = random.split();
+        disk.beforeNth(Operation.READ, random.nextInt(1, 8), () -> disk.evict(evictions));
         SegmentedShardLog log = open();
+        disk.heal();
         opened = log;
         awaitDeletions();
         List<Integer> files = log.segments().stream().map(SegmentInfo::file).toList();

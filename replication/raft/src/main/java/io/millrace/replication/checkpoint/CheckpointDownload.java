@@ -195,7 +195,7 @@ public final class CheckpointDownload {
                 if (!pace.take(file.chunkBytes(chunk))) {
                     return false;
                 }
-                if (target.has(chunk, checksums[chunk])) {
+                if (target.keep(chunk, checksums[chunk])) {
                     count(file.chunkBytes(chunk));
                 } else {
                     inFlight.add(new Requested(chunk, checksums[chunk], request(source, file, chunk)));

@@ -5,6 +5,7 @@ import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import io.millrace.storage.clean.Pace;
 import io.millrace.storage.file.FileOps;
+import io.millrace.storage.file.SmallFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

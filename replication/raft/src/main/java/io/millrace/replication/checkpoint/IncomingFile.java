@@ -36,17 +36,25 @@ final class IncomingFile implements AutoCloseable {
         }
     }
 
-    /** Returns whether the file has a chunk with this checksum. It reads the chunk from the disk. */
-    boolean has(int chunk, int checksum) {
+    /**
+     * Keeps a chunk if the file has it with this checksum, and returns whether it does. A chunk that was read through the
+     * page cache is written again, because an earlier fsync may have failed.
+     */
+    boolean keep(int chunk, int checksum) {
         int length = file.chunkBytes(chunk);
         long start = CheckpointFile.chunkStart(chunk);
         if (size < start + length) {
             return false;
         }
         try {
-            buffer.clear().limit(SmallFile.aligned(length));
+            buffer.clear().limit(FileOps.aligned(length));
             int count = opened.read(buffer, start);
-            return count >= length && Checksums.crc32c(buffer.position(0).limit(length)) == checksum;
+            boolean isKept =
+                    count >= length && Checksums.crc32c(buffer.position(0).limit(length)) == checksum;
+            if (isKept && opened.isBuffered()) {
+                write(chunk);
+            }
+            return isKept;
         } catch (IOException e) {
             throw StorageException.of("Failed to read " + path, e);
         }
@@ -60,7 +68,7 @@ final class IncomingFile implements AutoCloseable {
     /** Writes the bytes in the buffer that {@link #room} returned for this chunk. */
     void write(int chunk) {
         int length = file.chunkBytes(chunk);
-        int whole = SmallFile.aligned(length);
+        int whole = FileOps.aligned(length);
         buffer.clear();
         for (int at = length; at < whole; at++) {
             buffer.put(at, (byte) 0);

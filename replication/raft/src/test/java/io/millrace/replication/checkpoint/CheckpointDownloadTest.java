@@ -116,6 +116,19 @@ class CheckpointDownloadTest {
         }
     }
 
+    @Test
+    void doesNotTrustChunksThatAFailedFsyncLeftInThePageCache() throws Exception {
+        disk.refuseDirectIo();
+        disk.failNth(Operation.FORCE, 2); // The first one is that of the manifest.
+        assertThatThrownBy(() -> download().run(source)).hasMessageContaining("Failed to fsync");
+        disk.kill();
+
+        assertThat(download().run(source)).isTrue();
+
+        assertThat(source.bytesRead).as("nothing is read twice").isEqualTo(total());
+        assertComplete();
+    }
+
     /** Power fails at each operation on the disk, and of what was not forced some survives; now and then it fails again. */
     @Seeds(12)
     void survivesALossOfPowerAnywhere(long seed) throws Exception {

@@ -22,10 +22,11 @@ import org.jspecify.annotations.Nullable;
  * @param first index by the file's name
  * @param last index by the file's name; -1: the open segment
  * @param entries the valid ones, from the start
- * @param validBytes length of header and valid entries
- * @param damage the state of the bytes after them
+ * @param valid the bytes of header and valid entries
+ * @param size of the file
+ * @param damage the state of the bytes after the valid ones
  */
-record RaftLogFile(Path path, long first, long last, List<Entry> entries, int validBytes, Damage damage) {
+record RaftLogFile(Path path, long first, long last, List<Entry> entries, ByteBuffer valid, long size, Damage damage) {
     private static final Pattern CLOSED = Pattern.compile("log_(\\d+)-(\\d+)");
     private static final Pattern OPEN = Pattern.compile("log_inprogress_(\\d+)");
     private static final byte[] MAGIC = {'R', 'a', 'f', 't', 'L', 'o', 'g', '1'};
@@ -52,6 +53,19 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, int va
 
     boolean isOpen() {
         return last < 0;
+    }
+
+    int validBytes() {
+        return valid.limit();
+    }
+
+    /** Returns the bytes of the file up to the end of an entry, or all valid ones if the entry is in a later file. */
+    ByteBuffer bytesThrough(long raftIndex) {
+        return valid.slice(
+                0,
+                raftIndex >= lastValid()
+                        ? validBytes()
+                        : entries.get((int) (raftIndex + 1 - first)).position());
     }
 
     /** Returns the last valid index in the file; first - 1 if there is none. */
@@ -82,7 +96,11 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, int va
     record Name(Path path, long first, long last) {}
 
     static RaftLogFile read(Name name) throws IOException {
-        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(name.path()));
+        return parse(name, Files.readAllBytes(name.path()));
+    }
+
+    static RaftLogFile parse(Name name, byte[] contents) {
+        ByteBuffer bytes = ByteBuffer.wrap(contents);
         List<Entry> entries = new ArrayList<>();
         int position = magicBytes(bytes);
         if (position == MAGIC.length) {
@@ -93,7 +111,14 @@ record RaftLogFile(Path path, long first, long last, List<Entry> entries, int va
                 entries.add(new Entry(entry, position));
             }
         }
-        return new RaftLogFile(name.path(), name.first(), name.last(), entries, position, damage(bytes, position));
+        return new RaftLogFile(
+                name.path(),
+                name.first(),
+                name.last(),
+                entries,
+                bytes.slice(0, position),
+                contents.length,
+                damage(bytes, position));
     }
 
     /** Returns the number of valid bytes of the file header. */

@@ -9,16 +9,16 @@ import io.millrace.storage.FrameLog.Frame;
 import io.millrace.storage.SecondTry;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
-import io.millrace.storage.file.Directories;
+import io.millrace.storage.file.DiskFiles;
+import io.millrace.storage.file.FileOps;
+import io.millrace.storage.file.LogFile;
+import io.millrace.storage.file.SmallFile;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,19 +30,30 @@ import org.slf4j.LoggerFactory;
  * Neither entry was acknowledged, because both payload and header are forced before an acknowledgement. Any
  * other inconsistency quarantines the shard.
  *
+ * <p>The entries that remain count as durable from then on. But after a failed fsync they may be only in the page cache,
+ * where they are {@link LogFile#isBuffered marked clean}. So each segment that was read is replaced by a copy of the
+ * bytes that were validated. No segment is changed in place, so a power failure leaves the old file or the whole copy.
+ *
  * <p>Used once, by one thread, with exclusive access to the directory. Idempotent: the next start completes a recovery
  * that a crash has interrupted.
  *
  * @param directory of the segment files, {@code current} in the group's own; it need not exist
  */
-public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, AppliedMark applied) {
+public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, AppliedMark applied, FileOps disk) {
     private static final Logger log = LoggerFactory.getLogger(RaftLogRecovery.class);
+
+    /** The temporary name of a copy. Ratis would take a segment's name with a suffix for a segment. */
+    private static final String COPY = "segment.new";
 
     /**
      * Terms that a replica skips if it has lost its term and vote. It may have voted after its newest entry, and must
      * not vote again in the same term. Without a majority terms do not advance, so this number is never reached.
      */
     private static final long SKIPPED_TERMS = 10_000;
+
+    public RaftLogRecovery(String name, Path directory, FrameLog shardLog, AppliedMark applied) {
+        this(name, directory, shardLog, applied, DiskFiles.buffered());
+    }
 
     /**
      * The result of the recovery.
@@ -65,25 +76,23 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
         return SecondTry.of(this::runOnce);
     }
 
-    private Recovered runOnce() {
+    Recovered runOnce() {
         try {
-            if (!Files.isDirectory(directory)) {
+            if (!disk.isDirectory(directory)) {
                 return recovered(applied.raftIndex(), 0, 0);
             }
             List<RaftLogFile> files = read(closeForgotten(names()));
             replaceLostTerm(files);
             long torn = 0;
             if (!files.isEmpty()) {
-                RaftLogFile newest = files.get(files.size() - 1);
-                torn = cutTorn(newest);
                 check(files);
+                torn = tornBytes(files.get(files.size() - 1));
             }
             long last = files.isEmpty()
                     ? applied.raftIndex()
                     : files.get(files.size() - 1).lastValid();
             long keep = lastWithPayload(files, last);
-            cutAfter(files, keep);
-            forceAll();
+            writeAgain(files, keep);
             return recovered(keep, torn, last - keep);
         } catch (IOException e) {
             throw StorageException.of(name + ": cannot recover the Raft log in " + directory, e);
@@ -98,18 +107,22 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
 
     private List<Name> names() throws IOException {
         List<Name> names = new ArrayList<>();
-        try (Stream<Path> paths = Files.list(directory)) {
-            for (Path path : (Iterable<Path>) paths::iterator) {
-                Name found = RaftLogFile.name(path);
-                if (found != null && found.last() < 0 && Files.size(path) == 0) {
-                    Files.delete(path); // created, but never written
-                } else if (found != null) {
-                    names.add(found);
-                }
+        for (String fileName : disk.list(directory)) {
+            Name found = RaftLogFile.name(directory.resolve(fileName));
+            if (found != null && found.last() < 0 && isEmpty(found.path())) {
+                disk.delete(found.path()); // created, but never written
+            } else if (found != null) {
+                names.add(found);
             }
         }
         names.sort(Comparator.comparingLong(Name::first));
         return names;
+    }
+
+    private boolean isEmpty(Path path) throws IOException {
+        try (LogFile file = disk.open(path, FileOps.Access.READ)) {
+            return file.size() == 0;
+        }
     }
 
     /**
@@ -123,7 +136,7 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
             if (each.last() < 0 && i + 1 < names.size()) {
                 long last = names.get(i + 1).first() - 1;
                 Path renamed = RaftLogFile.closedPath(directory, each.first(), last);
-                Files.move(each.path(), renamed);
+                disk.rename(each.path(), renamed);
                 log.warn(
                         "{}: completed the interrupted rename of Raft log segment {} to {}",
                         name,
@@ -143,17 +156,22 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
             Name each = names.get(i);
             boolean newest = i == names.size() - 1;
             if (newest || each.last() > applied.raftIndex()) {
-                files.add(RaftLogFile.read(each));
+                byte[] bytes = SmallFile.read(
+                        disk, directory, String.valueOf(each.path().getFileName()));
+                if (bytes == null) {
+                    throw new NoSuchFileException(each.path().toString());
+                }
+                files.add(RaftLogFile.parse(each, bytes));
             }
         }
         return files;
     }
 
-    private long cutTorn(RaftLogFile newest) throws IOException {
+    private long tornBytes(RaftLogFile newest) {
         if (newest.damage() != Damage.TORN) {
             return 0;
         }
-        long torn = Files.size(newest.path()) - newest.validBytes();
+        long torn = newest.size() - newest.validBytes();
         log.warn(
                 "{}: truncated {} bytes after entry {} in {}: the last entry was only partially written when the"
                         + " process or the machine stopped",
@@ -161,7 +179,6 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
                 torn,
                 newest.lastValid(),
                 newest.path());
-        truncate(newest.path(), newest.validBytes());
         return torn;
     }
 
@@ -254,42 +271,24 @@ public record RaftLogRecovery(String name, Path directory, FrameLog shardLog, Ap
         return !envelope.hasPayload() || fits(envelope, frame);
     }
 
-    /** Truncates the log after an index, newest segments first, so that a crash in between leaves no gap. */
-    private void cutAfter(List<RaftLogFile> files, long keep) throws IOException {
-        for (int i = files.size() - 1; i >= 0 && files.get(i).lastValid() > keep; i--) {
+    /** Makes the log durable up to an index, and removes the rest. The newest segment goes first, so a crash leaves no gap. */
+    private void writeAgain(List<RaftLogFile> files, long keep) throws IOException {
+        for (int i = files.size() - 1; i >= 0; i--) {
             RaftLogFile file = files.get(i);
+            Path path = file.path();
             if (file.first() > keep) {
-                Files.delete(file.path());
+                disk.delete(path);
                 continue;
             }
-            Entry firstCut = file.entries().get((int) (keep + 1 - file.first()));
-            Path path = file.path();
-            if (!file.isOpen()) {
-                // Ratis accepts an open segment as it is; a closed one must have exactly the entries that its name
-                // specifies.
+            if (file.last() > keep) {
+                // A closed segment must have exactly the entries that its name specifies.
                 path = RaftLogFile.openPath(directory, file.first());
-                Files.move(file.path(), path);
+                disk.rename(file.path(), path);
             }
-            truncate(path, firstCut.position());
+            SmallFile.write(disk, directory, String.valueOf(path.getFileName()), COPY, file.bytesThrough(keep));
         }
-    }
-
-    private void truncate(Path path, long bytes) throws IOException {
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.WRITE)) {
-            channel.truncate(bytes);
-            channel.force(true);
-        }
-    }
-
-    /** Forces all segments. Their bytes may have been only in the page cache, and from now on they count as durable. */
-    private void forceAll() throws IOException {
-        for (Name each : names()) {
-            try (FileChannel channel = FileChannel.open(each.path(), StandardOpenOption.WRITE)) {
-                channel.force(true);
-            }
-        }
-        Directories.force(directory);
-        Directories.force(directory.resolveSibling("."));
+        disk.forceDirectory(directory);
+        disk.forceDirectory(directory.resolveSibling("."));
     }
 
     private StorageException corrupt(String what) {
