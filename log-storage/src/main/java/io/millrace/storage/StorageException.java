@@ -47,6 +47,11 @@ public final class StorageException extends RuntimeException {
         return new StorageException(kind, what + ": " + cause, cause);
     }
 
+    /** Returns whether a read that failed in this way has met damage, and not a deleted or closed file. */
+    public boolean isUnreadable() {
+        return kind == Kind.IO || kind == Kind.CORRUPT;
+    }
+
     public Kind kind() {
         return kind;
     }

@@ -42,6 +42,9 @@ public interface ReplicatedMachine<R> {
     @Nullable
     Extent payload(long term, long raftIndex);
 
+    /** The stored payload of an entry could not be served intact to another replica. Any thread; must not block. */
+    default void onDamagedPayload(long raftIndex) {}
+
     /**
      * Returns whether callers wait until followers have applied an entry. The leader then sends each commit index at once,
      * which costs one more request for each entry.

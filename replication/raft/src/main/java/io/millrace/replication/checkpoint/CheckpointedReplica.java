@@ -3,7 +3,7 @@ package io.millrace.replication.checkpoint;
 import io.millrace.storage.StorageException;
 import java.nio.file.Path;
 
-/** The replica from which {@link Checkpoints} are made. Except for {@link #onRead}, called by one thread at a time. */
+/** The replica from which {@link Checkpoints} are made. Except for its events, called by one thread at a time. */
 public interface CheckpointedReplica {
     /** Allows this replica's Raft log to discard all checkpointed entries. */
     long RETAIN_NONE = Long.MAX_VALUE;
@@ -24,4 +24,7 @@ public interface CheckpointedReplica {
 
     /** Called on any thread when another replica has read a part of a checkpoint. */
     default void onRead() {}
+
+    /** Called on any thread when a file of a checkpoint cannot be read. */
+    default void onUnreadable(String file) {}
 }

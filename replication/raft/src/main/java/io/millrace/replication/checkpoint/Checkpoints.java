@@ -168,26 +168,29 @@ public final class Checkpoints {
      */
     public int[] checksums(UUID id, String file) {
         OpenCheckpoint used = use(id);
-        return reading(id, () -> used.checksums(file));
+        return reading(id, file, () -> used.checksums(file));
     }
 
     /** Reads any range of a file, like {@link CheckpointSource#request}. Throws the same as {@link #checksums}. */
     public void read(UUID id, String file, long offset, ByteBuffer target) {
         OpenCheckpoint used = use(id);
-        var unused = reading(id, () -> {
+        var unused = reading(id, file, () -> {
             used.read(file, offset, target);
             return true;
         });
         replica.onRead();
     }
 
-    private <T> T reading(UUID id, Supplier<T> read) {
+    private <T> T reading(UUID id, String file, Supplier<T> read) {
         try {
             T result = read.get();
             renew(id); // the read may have taken long
             return result;
         } catch (StorageException e) {
             renew(id); // if the checkpoint has ended in the meantime, the error is GONE
+            if (e.isUnreadable()) {
+                replica.onUnreadable(file);
+            }
             throw e;
         }
     }

@@ -189,17 +189,18 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
 
     private void start(PeerStreams peers, ShardPayloads payloads, Pull pull) {
         long timeoutNanos = Math.max(PULL_TIMEOUT_NANOS, ShardPayloads.transferNanos(pull.length()));
-        var unused = peers.pull(pull.broker(), pull.id(), timeoutNanos).whenComplete((payload, failure) -> {
-            if (payload != null) {
-                payloads.arrived(payload, /* isPulled= */ true, nanos.getAsLong());
-            }
-            payloads.pulled(pull, payload == null && failure == null, nanos.getAsLong());
-            if (payload != null) {
-                // Request the next payloads at once, so that a returning replica catches up at the speed of the
-                // network, not of the sweep.
-                pull(payloads);
-            }
-        });
+        var unused = peers.pull(pull.broker(), pull.id(), pull.crc(), timeoutNanos)
+                .whenComplete((payload, failure) -> {
+                    if (payload != null) {
+                        payloads.arrived(payload, /* isPulled= */ true, nanos.getAsLong());
+                    }
+                    payloads.pulled(pull, payload == null && failure == null, nanos.getAsLong());
+                    if (payload != null) {
+                        // Request the next payloads at once, so that a returning replica catches up at the speed of the
+                        // network, not of the sweep.
+                        pull(payloads);
+                    }
+                });
     }
 
     private void pull(ShardPayloads payloads) {
@@ -237,6 +238,14 @@ public final class PayloadExchange implements PeerListener, AutoCloseable {
     public int lengthOf(PayloadId id) {
         ShardPayloads shard = shards.get(id.shard());
         return shard == null ? -1 : shard.lengthOf(id);
+    }
+
+    @Override
+    public void damaged(PayloadId id) {
+        ShardPayloads shard = shards.get(id.shard());
+        if (shard != null) {
+            shard.damaged(id.raftIndex());
+        }
     }
 
     @Override

@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntPredicate;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -64,7 +65,7 @@ public final class ShardPayloads {
     }
 
     /** A request for a payload to a peer. */
-    record Pull(PayloadId id, int broker, int length, long sinceNanos) {}
+    record Pull(PayloadId id, int broker, int length, int crc, long sinceNanos) {}
 
     private final int shard;
     private final FrameLog shardLog;
@@ -107,6 +108,7 @@ public final class ShardPayloads {
 
     private volatile ShardMembers members = ShardMembers.ALONE;
     private volatile boolean isHeldUp;
+    private volatile LongConsumer onDamaged = raftIndex -> {};
 
     public ShardPayloads(int shard, FrameLog shardLog, Applied applied, LongSupplier nanos) {
         this.shard = shard;
@@ -122,6 +124,15 @@ public final class ShardPayloads {
 
     public void members(ShardMembers known) {
         members = known;
+    }
+
+    /** Sets the listener for entries whose stored payload is corrupt or unreadable. It must not block. */
+    public void whenDamaged(LongConsumer listener) {
+        onDamaged = listener;
+    }
+
+    void damaged(long raftIndex) {
+        onDamaged.accept(raftIndex);
     }
 
     /** Sets the memory for payloads that arrive before their headers. */
@@ -382,7 +393,7 @@ public final class ShardPayloads {
                         each.pulling = true;
                         underWay++;
                         bytesUnderWay += each.length;
-                        pulls.add(new Pull(each.id, broker, each.length, nowNanos));
+                        pulls.add(new Pull(each.id, broker, each.length, each.crc, nowNanos));
                     }
                 }
             }
@@ -505,6 +516,9 @@ public final class ShardPayloads {
             return true;
         } catch (StorageException e) {
             log.warn("shard/{}: failed to read the payload of entry {} for another broker", shard, raftIndex, e);
+            if (e.isUnreadable()) {
+                damaged(raftIndex);
+            }
             return false;
         }
     }

@@ -62,6 +62,15 @@ final class GuardedListener implements PeerListener {
     }
 
     @Override
+    public void damaged(PayloadId id) {
+        try {
+            listener.damaged(id);
+        } catch (RuntimeException e) {
+            log.error("Failed to report the damage of payload {}", id, e);
+        }
+    }
+
+    @Override
     public void announced(ShardLeader leader) {
         guard("announced", leader.broker(), () -> listener.announced(leader));
     }

@@ -193,13 +193,13 @@ public final class NettyPeerStreams implements PeerStreams {
     }
 
     @Override
-    public CompletableFuture<@Nullable ReceivedPayload> pull(int broker, PayloadId id, long timeoutNanos) {
+    public CompletableFuture<@Nullable ReceivedPayload> pull(int broker, PayloadId id, int crc, long timeoutNanos) {
         CompletableFuture<@Nullable ReceivedPayload> future = new CompletableFuture<>();
         PeerLink link = links.get(broker);
         if (link == null) {
             future.completeExceptionally(new IOException("broker " + broker + " is not a known peer"));
         } else {
-            link.pull(id, timeoutNanos, future);
+            link.pull(id, crc, timeoutNanos, future);
         }
         return future;
     }

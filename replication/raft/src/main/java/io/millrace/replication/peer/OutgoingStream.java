@@ -148,9 +148,14 @@ final class OutgoingStream extends ChannelInboundHandlerAdapter implements Frame
         }
     }
 
-    void pull(PayloadId id, long timeoutNanos, CompletableFuture<@Nullable ReceivedPayload> future, Runnable ended) {
+    void pull(
+            PayloadId id,
+            int crc,
+            long timeoutNanos,
+            CompletableFuture<@Nullable ReceivedPayload> future,
+            Runnable ended) {
         counters.pullsAsked.increment();
-        send(FrameHeader.pull(pulls.add(id, timeoutNanos, future, ended), id));
+        send(FrameHeader.pull(pulls.add(id, timeoutNanos, future, ended), id, crc));
     }
 
     private void send(FrameHeader header) {

@@ -129,7 +129,7 @@ final class PeerLink implements Greeting.Outcome {
         }
     }
 
-    void pull(PayloadId id, long timeoutNanos, CompletableFuture<@Nullable ReceivedPayload> future) {
+    void pull(PayloadId id, int crc, long timeoutNanos, CompletableFuture<@Nullable ReceivedPayload> future) {
         if (pulls.incrementAndGet() > config.limits().pulls()) {
             pulls.decrementAndGet();
             future.completeExceptionally(
@@ -143,7 +143,7 @@ final class PeerLink implements Greeting.Outcome {
                     pulls.decrementAndGet();
                     future.completeExceptionally(new IOException("broker " + broker + " is not connected"));
                 } else {
-                    current.pull(id, timeoutNanos, future, pulls::decrementAndGet);
+                    current.pull(id, crc, timeoutNanos, future, pulls::decrementAndGet);
                 }
             });
         } catch (RejectedExecutionException e) {

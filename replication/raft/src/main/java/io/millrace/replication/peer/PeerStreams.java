@@ -28,8 +28,10 @@ public interface PeerStreams extends AutoCloseable {
      * payload, which the caller must close, or null if the peer does not have it. It fails with an
      * {@link java.io.IOException} if there was no answer in time. A payload that does not match its CRC counts as no
      * answer.
+     *
+     * @param crc that the payload should have, so that the peer detects damage to its copy; 0: unknown
      */
-    CompletableFuture<@Nullable ReceivedPayload> pull(int broker, PayloadId id, long timeoutNanos);
+    CompletableFuture<@Nullable ReceivedPayload> pull(int broker, PayloadId id, int crc, long timeoutNanos);
 
     /**
      * Notifies all peers that this broker leads a shard, now and whenever one connects. A newer announcement for the

@@ -85,6 +85,9 @@ final class PullAnswers {
                 CRC32C crc = new CRC32C();
                 crc.update(payload.nioBuffer());
                 answer = pull.pulled(length, (int) crc.getValue());
+                if (pull.crc() != 0 && pull.crc() != answer.crc()) {
+                    listener.damaged(pull.id());
+                }
             }
         } finally {
             handOver(answer, payload, length);

@@ -125,6 +125,7 @@ final class RatisLog<R> implements ReplicatedLog<R>, ShardMembers {
         this.proposals = new Proposals<>(name);
         this.leadership = new LeadershipView(name, group.machine()::onLeadership);
         this.payloads = new ShardPayloads(group.shard(), group.shardLog(), group.machine()::payload, nanos);
+        payloads.whenDamaged(group.machine()::onDamagedPayload);
         payloads.members(this);
         ShardDataApi data = new ShardDataApi(
                 name, payloads, exchange, new DirectoryForce(raftDirectory), entered, this::isLeader, failStop);

@@ -8,14 +8,17 @@ import io.millrace.replication.peer.payload.PayloadId;
 import io.millrace.replication.peer.payload.ReceivedPayload;
 import io.millrace.replication.ratis.FileShardLog;
 import io.millrace.storage.Checksums;
+import io.millrace.storage.Extent;
 import io.millrace.storage.LogPosition;
 import io.millrace.storage.file.DiskFiles;
+import io.millrace.storage.file.FaultyFileOps;
 import io.millrace.storage.log.LogConfig;
 import io.millrace.storage.log.SegmentedShardLog;
 import io.millrace.storage.log.ShardLogs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -104,6 +107,28 @@ class ShardPayloadsTest {
 
             payloads.arrived(new Received(id(7), CRC, BYTES), true, 0);
             assertThat(written).isCompleted();
+        }
+    }
+
+    @Test
+    void aPayloadThatCannotBeReadForAPeerIsReported() {
+        FaultyFileOps disk = new FaultyFileOps();
+        Path directory = Path.of("/log");
+        Extent stored;
+        try (var log = ShardLogs.open(directory, LogConfig.DEFAULT, disk, (what, cause) -> {}, LogPosition.START)) {
+            stored = log.append(3, 7, CRC, List.of(BYTES.duplicate()));
+            log.flush();
+        }
+        try (var log = ShardLogs.open(directory, LogConfig.DEFAULT, disk, (what, cause) -> {}, LogPosition.START)) {
+            ShardPayloads payloads = new ShardPayloads(1, log, (term, index) -> stored, System::nanoTime);
+            List<Long> damaged = new ArrayList<>();
+            payloads.whenDamaged(damaged::add);
+            assertThat(payloads.copy(id(7), ByteBuffer.allocate(4))).isTrue();
+
+            disk.failNth(FaultyFileOps.Operation.READ, 1);
+            assertThat(payloads.copy(id(7), ByteBuffer.allocate(4))).isFalse();
+
+            assertThat(damaged).containsExactly(7L);
         }
     }
 

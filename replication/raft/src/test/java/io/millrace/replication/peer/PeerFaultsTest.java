@@ -113,12 +113,12 @@ class PeerFaultsTest {
         connect(b, a, proxy.port());
         PayloadId id = a.add(1, 1, 3_000, 5);
 
-        assertThatThrownBy(() -> b.streams.pull(1, id, SECONDS.toNanos(100)).get(20, SECONDS))
+        assertThatThrownBy(() -> b.streams.pull(1, id, 0, SECONDS.toNanos(100)).get(20, SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .hasCauseInstanceOf(IOException.class);
 
         assertThat(b.stats(1).corrupt()).isEqualTo(1);
-        ReceivedPayload again = b.streams.pull(1, id, TEN_SECONDS).get(20, SECONDS);
+        ReceivedPayload again = b.streams.pull(1, id, 0, TEN_SECONDS).get(20, SECONDS);
         assertThat(TestPeer.take(again)).isEqualTo(a.bytes(id));
     }
 
@@ -296,7 +296,7 @@ class PeerFaultsTest {
         await().during(Duration.ofMillis(2L * TestPeer.TIMES.silence()))
                 .atMost(Duration.ofSeconds(20))
                 .until(() -> b.streams.heldBytes() <= budget && a.events.equals(List.of("connected 2")));
-        ReceivedPayload pulled = b.streams.pull(1, asked, TEN_SECONDS).get(20, SECONDS);
+        ReceivedPayload pulled = b.streams.pull(1, asked, 0, TEN_SECONDS).get(20, SECONDS);
         assertThat(TestPeer.take(pulled)).isEqualTo(a.bytes(asked));
 
         b.releaseHeld();
@@ -346,7 +346,7 @@ class PeerFaultsTest {
     private static boolean pull(TestPeer broker, PayloadId id) throws InterruptedException {
         try {
             ReceivedPayload payload =
-                    broker.streams.pull(1, id, SECONDS.toNanos(1)).get();
+                    broker.streams.pull(1, id, 0, SECONDS.toNanos(1)).get();
             if (payload == null) {
                 return false;
             }

@@ -49,7 +49,7 @@ class PeerStreamsTest {
     }
 
     private static byte[] pulled(TestPeer from, int broker, PayloadId id) throws Exception {
-        ReceivedPayload payload = from.streams.pull(broker, id, TEN_SECONDS).get(20, SECONDS);
+        ReceivedPayload payload = from.streams.pull(broker, id, 0, TEN_SECONDS).get(20, SECONDS);
         assertThat(payload).isNotNull();
         assertThat(payload.id()).isEqualTo(id);
         return TestPeer.take(payload);
@@ -151,7 +151,7 @@ class PeerStreamsTest {
         await().until(() -> b.received.containsKey(there));
         assertThat(b.arrivals).containsExactly(there);
         assertThat(a.stats(2).droppedGone()).isEqualTo(1);
-        assertThat(b.streams.pull(1, gone, TEN_SECONDS).get(20, SECONDS)).isNull();
+        assertThat(b.streams.pull(1, gone, 0, TEN_SECONDS).get(20, SECONDS)).isNull();
         assertThat(b.stats(1).pullsNone()).isEqualTo(1);
     }
 
@@ -161,13 +161,13 @@ class PeerStreamsTest {
         TestPeer b = broker(2);
         pair(a, b);
         PayloadId id = a.add(1, 1, 1_000, 5);
-        assertThatThrownBy(() -> b.streams.pull(9, id, TEN_SECONDS).get())
+        assertThatThrownBy(() -> b.streams.pull(9, id, 0, TEN_SECONDS).get())
                 .isInstanceOf(ExecutionException.class)
                 .hasCauseInstanceOf(IOException.class);
 
         CountDownLatch gate = new CountDownLatch(1);
         a.copyGate = gate;
-        assertThatThrownBy(() -> b.streams.pull(1, id, 1_000_000).get(20, SECONDS))
+        assertThatThrownBy(() -> b.streams.pull(1, id, 0, 1_000_000).get(20, SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .hasCauseInstanceOf(IOException.class);
         gate.countDown();
@@ -176,6 +176,31 @@ class PeerStreamsTest {
         assertThat(pulled(b, 1, id)).isEqualTo(a.payloads.get(id));
         assertThat(b.streams.heldBytes()).isZero();
         assertThat(b.stats(1).pullsFailed()).isEqualTo(1);
+    }
+
+    @Test
+    void aPullShowsTheSourceThatItsCopyIsDamaged() throws Exception {
+        TestPeer a = broker(1);
+        TestPeer b = broker(2);
+        pair(a, b);
+        PayloadId id = a.add(1, 1, 1_000, 5);
+        int crc = TestPeer.crc(a.bytes(id));
+        b.streams
+                .pull(1, id, crc, TEN_SECONDS)
+                .thenAccept(ReceivedPayload::close)
+                .get(20, SECONDS);
+        a.bytes(id)[500] ^= 1;
+        b.streams.pull(1, id, 0, TEN_SECONDS).thenAccept(ReceivedPayload::close).get(20, SECONDS);
+        assertThat(a.damaged)
+                .as("after an intact copy, and a pull of an earlier release")
+                .isEmpty();
+
+        b.streams
+                .pull(1, id, crc, TEN_SECONDS)
+                .thenAccept(ReceivedPayload::close)
+                .get(20, SECONDS);
+
+        assertThat(a.damaged).containsExactly(id);
     }
 
     @Test
@@ -189,10 +214,10 @@ class PeerStreamsTest {
         int limit = PeerLimits.standard().pulls();
         List<CompletableFuture<?>> pulls = new ArrayList<>();
         for (int i = 0; i < limit; i++) {
-            pulls.add(b.streams.pull(1, id, TEN_SECONDS).thenAccept(ReceivedPayload::close));
+            pulls.add(b.streams.pull(1, id, 0, TEN_SECONDS).thenAccept(ReceivedPayload::close));
         }
 
-        assertThat(b.streams.pull(1, id, TEN_SECONDS)).isCompletedExceptionally();
+        assertThat(b.streams.pull(1, id, 0, TEN_SECONDS)).isCompletedExceptionally();
         gate.countDown();
 
         CompletableFuture.allOf(pulls.toArray(CompletableFuture[]::new)).get(20, SECONDS);
@@ -255,7 +280,7 @@ class PeerStreamsTest {
         PayloadId id = a.add(1, 1, 1_000, 5);
         CountDownLatch gate = new CountDownLatch(1);
         a.copyGate = gate;
-        CompletableFuture<?> pull = b.streams.pull(31, id, SECONDS.toNanos(100));
+        CompletableFuture<?> pull = b.streams.pull(31, id, 0, SECONDS.toNanos(100));
         await().until(() -> b.stats(31).pullsAsked() == 1);
 
         b.close();
@@ -263,7 +288,7 @@ class PeerStreamsTest {
         assertThatThrownBy(() -> pull.get(0, SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .hasCauseInstanceOf(IOException.class);
-        assertThatThrownBy(() -> b.streams.pull(31, id, TEN_SECONDS).get(1, SECONDS))
+        assertThatThrownBy(() -> b.streams.pull(31, id, 0, TEN_SECONDS).get(1, SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .hasCauseInstanceOf(IOException.class);
         awaitNoThreadOf(32);

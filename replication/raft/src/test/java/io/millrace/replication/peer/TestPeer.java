@@ -37,6 +37,7 @@ public final class TestPeer implements PeerListener, AutoCloseable {
     final Map<PayloadId, byte[]> payloads = new ConcurrentHashMap<>();
     final List<PayloadId> arrivals = new CopyOnWriteArrayList<>();
     public final Map<PayloadId, byte[]> received = new ConcurrentHashMap<>();
+    final List<PayloadId> damaged = new CopyOnWriteArrayList<>();
     final List<ReceivedPayload> held = new CopyOnWriteArrayList<>();
     final List<ShardLeader> leaders = new CopyOnWriteArrayList<>();
     /** "connected 2", "disconnected 2", "refused 2", "full 2", in order. */
@@ -202,6 +203,11 @@ public final class TestPeer implements PeerListener, AutoCloseable {
         }
         target.put(bytes);
         return true;
+    }
+
+    @Override
+    public void damaged(PayloadId payload) {
+        damaged.add(payload);
     }
 
     @Override

@@ -144,7 +144,7 @@ final class LocalStreams implements PeerStreams {
     }
 
     @Override
-    public CompletableFuture<ReceivedPayload> pull(int broker, PayloadId id, long timeoutNanos) {
+    public CompletableFuture<ReceivedPayload> pull(int broker, PayloadId id, int crc, long timeoutNanos) {
         CompletableFuture<ReceivedPayload> future = new CompletableFuture<>();
         net.pulls.incrementAndGet();
         threads.execute(() -> {

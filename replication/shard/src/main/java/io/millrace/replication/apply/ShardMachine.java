@@ -53,6 +53,9 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
 
         /** An entry could not be applied; no more entries are applied. */
         void failed(Throwable cause);
+
+        /** See {@link ReplicatedMachine#onDamagedPayload}. */
+        void damagedPayload(long raftIndex);
     }
 
     private final PartitionIndex index;
@@ -368,6 +371,14 @@ public final class ShardMachine implements ReplicatedMachine<EntryResult> {
     public @Nullable Extent payload(long term, long raftIndex) {
         try (PartitionIndex.View view = index.view()) {
             return FrameRow.find(view, term, raftIndex);
+        }
+    }
+
+    @Override
+    public void onDamagedPayload(long raftIndex) {
+        Events listening = events;
+        if (listening != null) {
+            listening.damagedPayload(raftIndex);
         }
     }
 

@@ -42,6 +42,10 @@ public final class DamagedExtents {
     @GuardedBy("this")
     private final Set<Key> unrepairable = new HashSet<>();
 
+    /** The parts that {@link #foundIn} has recorded. */
+    @GuardedBy("this")
+    private final Set<String> damagedParts = new HashSet<>();
+
     /** Counts the times that damage was noticed, but not added to the list. */
     @GuardedBy("this")
     private long unlisted;
@@ -86,6 +90,23 @@ public final class DamagedExtents {
                 extent.position(),
                 extent.reason());
         onFound.run();
+    }
+
+    /**
+     * Records damage in a part of the files that another replica has requested. The {@link ReplicaVerification} then finds
+     * its extents. Each part counts once, because the other replica retries, and a repair leaves the old bytes in place.
+     */
+    public void foundIn(String part) {
+        synchronized (this) {
+            if (damagedParts.size() >= LIMIT) {
+                damagedParts.clear();
+            }
+            if (!damagedParts.add(part)) {
+                return;
+            }
+            foundUnlisted();
+        }
+        LOG.warn("Shard {}: {} is corrupt or unreadable; verifying this replica to repair it", shard, part);
     }
 
     /** Records that the replica has damage which is not in the list. */

@@ -227,7 +227,7 @@ public final class ExtentReader {
         try {
             bytes.read(place.position(), target.limit(target.position() + length));
         } catch (StorageException e) {
-            if (e.kind() == StorageException.Kind.CORRUPT || e.kind() == StorageException.Kind.IO) {
+            if (e.isUnreadable()) {
                 throw restDamaged(place, String.valueOf(e.getMessage()));
             }
             throw e;

@@ -222,6 +222,11 @@ public final class Shard implements AutoCloseable {
             public void failed(Throwable cause) {
                 quarantine(cause);
             }
+
+            @Override
+            public void damagedPayload(long raftIndex) {
+                stored.known().foundIn("the payload of entry " + raftIndex);
+            }
         });
         started.start();
     }

@@ -45,6 +45,7 @@ public final class ShardFiles {
     private final ShardMachine machine;
     private final DeadFileCleaner cleaner;
     private final DeadBytes dead;
+    private final StoredExtents stored;
     private final Rewriter rewriter;
     private final Runnable available;
     private final LongSupplier nanoTime;
@@ -87,6 +88,7 @@ public final class ShardFiles {
         this.machine = machine;
         this.cleaner = cleaner;
         this.dead = dead;
+        this.stored = stored;
         this.rewriter = new Rewriter(
                 shardLog,
                 index,
@@ -227,6 +229,11 @@ public final class ShardFiles {
             @Override
             public void onRead() {
                 regroupsFromNanos = nanoTime.getAsLong() + REGROUPING_PAUSE_NANOS;
+            }
+
+            @Override
+            public void onUnreadable(String file) {
+                stored.known().foundIn("the file " + file);
             }
 
             @Override

@@ -256,6 +256,42 @@ class ReplicaVerificationTest {
     }
 
     @Test
+    void damageThatAnotherReplicaMeetsInItsCatchUpIsRepairedOnce() throws IOException {
+        List<ExtentRow> rows = fill(2, 10, 100);
+        flip(rows.get(15));
+        assertThat(read()).isZero();
+
+        replica.shard.machine().onDamagedPayload(7);
+        assertThat(stored().damagedCount()).isOne();
+        assertThat(read()).isEqualTo(rows.size());
+        assertThat(stored().damaged()).extracting(DamagedExtent::row).containsExactly(rows.get(15));
+        repair();
+        read();
+
+        replica.shard.machine().onDamagedPayload(7);
+        assertThat(read()).as("after a retry of the other replica").isZero();
+        assertThat(verification().isVerified()).isTrue();
+    }
+
+    @Test
+    void aFileThatACopyCannotReadIsVerified() throws IOException {
+        fill(1, 15, 100_000);
+        assertThat(read()).isZero();
+        ReplicaPaths copy = new ReplicaPaths(directory.resolve("copy"));
+        try (LeasedSource source = new LeasedSource(replica.checkpoints)) {
+            try (RandomAccessFile open = new RandomAccessFile(
+                    replica.paths.log().resolve(SegmentName.of(0)).toFile(), "rw")) {
+                open.setLength(10_000);
+            }
+            var download = new CheckpointDownload(DiskReplica.SHARD, copy, 0, DiskFiles.direct(), Pace.UNBOUNDED);
+            assertThatThrownBy(() -> download.run(source)).hasMessageContaining("is truncated");
+        }
+
+        assertThat(read()).isPositive();
+        assertThat(stored().damaged()).isNotEmpty();
+    }
+
+    @Test
     void anOlderFileThatWasTruncatedIsFoundWithoutARead() throws IOException {
         assertThat(fill(1, 15, 100_000)).anyMatch(row -> row.file() > 0);
         truncateFirstFileWhileStopped();

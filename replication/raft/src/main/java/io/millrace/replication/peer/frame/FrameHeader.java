@@ -24,8 +24,9 @@ public record FrameHeader(FrameKind kind, int length, long request, int shard, i
         return new FrameHeader(FrameKind.PUSH, length, 0, id.shard(), crc, id.term(), id.raftIndex());
     }
 
-    public static FrameHeader pull(long request, PayloadId id) {
-        return new FrameHeader(FrameKind.PULL, 0, request, id.shard(), 0, id.term(), id.raftIndex());
+    /** @param crc of the payload according to its Raft entry, or 0. Earlier releases send 0 and ignore it */
+    public static FrameHeader pull(long request, PayloadId id, int crc) {
+        return new FrameHeader(FrameKind.PULL, 0, request, id.shard(), crc, id.term(), id.raftIndex());
     }
 
     /** Returns the header of an answer to this pull, with a payload. */

@@ -33,6 +33,9 @@ public interface PeerListener {
     /** Returns the length of a payload that a peer requests; -1: this broker does not have it. */
     int lengthOf(PayloadId id);
 
+    /** The bytes that {@link #copy} has returned do not have the checksum that the peer expects. */
+    default void damaged(PayloadId id) {}
+
     /** A peer leads a shard. Repeated at the start of each connection. */
     void announced(ShardLeader leader);
 

@@ -182,7 +182,7 @@ class GreetingTest {
         assertThat(said(hello, bytes(FrameHeader.push(id, -1, 0)::write))).hasSize(taken);
         assertThat(said(hello, bytes(new FrameHeader(FrameKind.PULL, 5, 1, 1, 0, 1, 1)::write)))
                 .hasSize(taken);
-        assertThat(said(hello, bytes(FrameHeader.pull(1, id).pulled(5, 0)::write)))
+        assertThat(said(hello, bytes(FrameHeader.pull(1, id, 0).pulled(5, 0)::write)))
                 .hasSize(taken);
         byte[] unknown = bytes(FrameHeader.ping(0)::write);
         unknown[0] = 99;
