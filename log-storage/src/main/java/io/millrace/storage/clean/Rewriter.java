@@ -14,6 +14,7 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import io.millrace.storage.index.FileRow;
 import io.millrace.storage.index.FileRows;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,6 +25,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -48,7 +50,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An extent that is damaged or unreadable is not moved, and its file is kept. A copy would get a valid checksum and
  * hide the damage. The extent is reported, so that a repair can replace it, and the other extents of the pass are moved.
- * The rewriter retries such a file once that extent is replaced or deleted, for an erasure, and after the next start.
+ * {@link BlockedFiles} decides when such a file is retried.
  *
  * <p>Memory: the rows of {@link #MAX_EXTENTS} extents, the largest extent, and buffers of 8 MiB. One thread at a time
  * calls {@link #rewrite}; any thread may read the metrics.
@@ -81,18 +83,12 @@ public final class Rewriter {
     private final ExtentSearch dyingSearch = new ExtentSearch();
     private final ExtentSearch groupSearch = new ExtentSearch();
     private final Set<Integer> preloaded = new HashSet<>();
-
-    /** The last damaged extent that was found in each file. */
-    private final Map<Integer, ExtentRow> damaged = new HashMap<>();
-
-    /** The files that are skipped: those with a damaged extent, and those whose live bytes belong to no extent. */
-    private final Set<Integer> skipped = new HashSet<>();
+    private final BlockedFiles blocked;
 
     private volatile long movedBytes;
     private volatile long regroupedBytes;
     private volatile long filesWritten;
     private volatile int scatteredFiles;
-    private volatile int damagedFiles;
 
     /**
      * @param checks returns the check for extents that were found in a view
@@ -109,7 +105,8 @@ public final class Rewriter {
             RowChanges changes,
             DeadBytes dead,
             IntSupplier partitions,
-            BooleanSupplier mayRegroup) {
+            BooleanSupplier mayRegroup,
+            LongSupplier nanos) {
         this.log = log;
         this.index = index;
         this.checks = checks;
@@ -118,6 +115,7 @@ public final class Rewriter {
         this.mayRegroup = mayRegroup;
         this.relocation = new Relocation(log, changes);
         this.dead = dead;
+        this.blocked = new BlockedFiles(nanos);
     }
 
     /**
@@ -134,7 +132,7 @@ public final class Rewriter {
         long erasures = dead.orders();
         try (PartitionIndex.View view = index.view()) {
             Pass pass = new Pass(view, FileRows.all(view), erasures);
-            retryRepaired(view);
+            blocked.release(view, erasures, extent -> isSound(view, extent));
             List<Candidate> candidates = candidates(segments, pass.files(), row -> row.lastRaftIndex() < floor);
             List<Candidate> retained = candidates(segments, pass.files(), row -> row.lastRaftIndex() >= floor);
             retained.removeIf(file -> !Regrouping.isScattered(file));
@@ -211,7 +209,7 @@ public final class Rewriter {
             return last != null;
         }
         if (!move(pass, scattered, extents, pace)
-                && !extents.stream().allMatch(extent -> skipped.contains(extent.file()))) {
+                && !extents.stream().allMatch(extent -> blocked.contains(extent.file()))) {
             return false;
         }
         regrouping.moved(extents.get(extents.size() - 1));
@@ -247,7 +245,7 @@ public final class Rewriter {
         LOG.warn(
                 "Skipping segment files {}: the index reports live bytes in them, but has no records that refer to them",
                 files);
-        leaveAlone(files);
+        files.forEach(blocked::addWithoutExtents);
     }
 
     private List<Candidate> candidates(List<SegmentInfo> segments, List<FileRow> files, Predicate<FileRow> isWanted) {
@@ -261,7 +259,7 @@ public final class Rewriter {
                     || row.liveBytes() == 0
                     || !isWanted.test(row)
                     || !segment.sealed()
-                    || (skipped.contains(row.file()) && !dead.mustGo(segment, row)) // a read error may be transient
+                    || blocked.contains(row.file())
                     || DeadFileCleaner.isAhead(row.file(), durable)) {
                 continue;
             }
@@ -282,27 +280,27 @@ public final class Rewriter {
     }
 
     private void leaveDamaged(ExtentRow extent) {
-        if (damaged.put(extent.file(), extent) == null) {
+        if (blocked.addDamaged(extent)) {
             LOG.warn("Cannot reclaim a segment file until its corrupt records are repaired or deleted: {}", extent);
         }
-        leaveAlone(Set.of(extent.file()));
         onDamage.accept(extent);
     }
 
-    /** Stops skipping the files whose damaged extent was replaced or deleted. */
-    private void retryRepaired(Rows view) {
-        for (ExtentRow extent : List.copyOf(damaged.values())) {
-            if (!ExtentRows.isUnchanged(view, extent)) {
-                damaged.remove(extent.file());
-                skipped.remove(extent.file());
+    /** Reads a damaged extent again, because a read error may be transient. Reports it if it is still damaged. */
+    private boolean isSound(Rows view, ExtentRow extent) {
+        ByteBuffer bytes = ByteBuffer.allocate(extent.liveBytes());
+        try {
+            log.read(new Extent(extent.file(), extent.position(), extent.liveBytes()), 0, bytes.duplicate());
+            if (checks.apply(view).isSound(extent, bytes)) {
+                return true;
+            }
+        } catch (StorageException e) {
+            if (!e.isUnreadable()) {
+                return false; // The extent was deleted after the view was taken, or the log is closed.
             }
         }
-        damagedFiles = skipped.size();
-    }
-
-    private void leaveAlone(Set<Integer> files) {
-        skipped.addAll(files);
-        damagedFiles = skipped.size();
+        onDamage.accept(extent);
+        return false;
     }
 
     /** Returns the bytes of extents moved since the start. */
@@ -330,6 +328,6 @@ public final class Rewriter {
 
     /** Returns the number of files that are kept because an extent in them is damaged. */
     public int damagedFiles() {
-        return damagedFiles;
+        return blocked.count();
     }
 }

@@ -19,6 +19,7 @@ import io.millrace.storage.index.MemoryPartitionIndex;
 import io.millrace.storage.log.LogConfig;
 import io.millrace.storage.log.SegmentedShardLog;
 import io.millrace.storage.log.ShardLogs;
+import io.millrace.testing.ManualTime;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,6 +46,7 @@ final class RewriteRig {
             new LogConfig(64 << 10, 16 << 10, 64 << 10, 4, Duration.ofSeconds(30), 16 << 10, Duration.ZERO);
 
     final FaultyFileOps disk = new FaultyFileOps();
+    final ManualTime time = new ManualTime();
     final List<ExtentRow> reportedDamage = new ArrayList<>();
     private final List<Entry> raftLog = new ArrayList<>();
     private final Map<Integer, TreeMap<Long, byte[]>> model = new TreeMap<>();
@@ -90,7 +92,8 @@ final class RewriteRig {
                 this::amend,
                 dead,
                 model::size,
-                () -> mayRegroup);
+                () -> mayRegroup,
+                time);
     }
 
     void orderErasure() {

@@ -10,6 +10,7 @@ import io.millrace.storage.index.ExtentRow;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Seeds;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -289,6 +290,54 @@ class RewriterTest {
         rig.settle(random);
         assertThat(rig.files()).doesNotContain(0);
         assertThat(rig.rewriter.damagedFiles()).isZero();
+    }
+
+    @Test
+    void aFileIsRewrittenAfterATransientReadError() {
+        RewriteRig rig = interleaved();
+        rig.crash(random);
+        rig.flush();
+        // The first error fails the read of all extents together, and the second that of the first extent.
+        rig.disk.failNth(Operation.READ, 1);
+        rig.disk.failNth(Operation.READ, 2);
+        rig.settle(random);
+        assertThat(rig.reportedDamage).hasSize(1);
+        assertThat(rig.rewriter.damagedFiles()).isOne();
+
+        rig.time.advance(Duration.ofSeconds(1));
+        rig.settle(random);
+
+        assertThat(rig.rewriter.damagedFiles()).isZero();
+        assertThat(rig.files()).doesNotContain(rig.reportedDamage.get(0).file());
+    }
+
+    @Test
+    void damageThatBlocksAnErasureIsReadLessAndLessOften() {
+        RewriteRig rig = interleaved();
+        ExtentRow damaged = rig.row(KEPT, 2);
+        rig.crash(random);
+        rig.disk.flipBit(RewriteRig.DIRECTORY.resolve("0000000000.seg"), damaged.position() + 17, 3);
+        rig.orderErasure();
+        rig.flush();
+        while (rig.rewrite()) {
+            rig.flush();
+        }
+        rig.reportedDamage.clear();
+        long written = rig.rewriter.filesWritten();
+
+        for (int second = 0; second < 1_200; second++) {
+            rig.time.advance(Duration.ofSeconds(1));
+            assertThat(rig.rewrite()).isFalse();
+        }
+        assertThat(rig.reportedDamage)
+                .as("after 1, 3, 7 ... 511, 811 and 1,111 s")
+                .hasSize(11);
+        assertThat(rig.rewriter.filesWritten()).isEqualTo(written);
+        assertThat(rig.rewriter.damagedFiles()).isOne();
+
+        rig.orderErasure();
+        rig.rewrite();
+        assertThat(rig.reportedDamage).as("after a new erasure").hasSize(12);
     }
 
     @Test

@@ -97,7 +97,8 @@ public final class ShardFiles {
                 machine::amend,
                 dead,
                 () -> machine.table().size(),
-                this::mayRegroup);
+                this::mayRegroup,
+                nanoTime);
         this.available = available;
         this.nanoTime = nanoTime;
         this.regroupsFromNanos = nanoTime.getAsLong();
