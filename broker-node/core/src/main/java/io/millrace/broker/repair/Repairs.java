@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Repairs damaged extents with the bytes of other replicas. Its own thread repairs damage as soon as it is detected,
- * and periodically retries repairs that failed. A read that finds damage first tries to repair it itself. Thread safe.
+ * and periodically retries repairs that failed. A read that finds damage first tries to repair it itself. An
+ * extent that no replica provides is read from the local disk again, because a read error may be transient. Thread safe.
  */
 public final class Repairs implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Repairs.class);
@@ -39,6 +40,9 @@ public final class Repairs implements AutoCloseable {
 
     /** Pause before an extent that could not be fetched is requested again. */
     private static final long AGAIN_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Maximum pause between two local reads of a damaged extent. Until then, the pauses double. */
+    private static final long MAX_RECHECK_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /** Time after which reads no longer wait for a replica that does not answer: it may be lost for good. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -62,8 +66,11 @@ public final class Repairs implements AutoCloseable {
         }
     }
 
-    /** @param isCertain every other replica has answered, and none has the extent */
-    private record Failure(long firstNanos, long lastNanos, boolean isCertain) {}
+    /**
+     * @param recheckNanos the time from which the local bytes are read again
+     * @param isCertain every other replica has answered, and none has the extent
+     */
+    private record Failure(long firstNanos, long lastNanos, long recheckNanos, boolean isCertain) {}
 
     /** @param shards that are open now */
     public Repairs(Supplier<List<Shard>> shards, OtherReplicas others, LongSupplier nanos, ThreadFactory threads) {
@@ -189,8 +196,7 @@ public final class Repairs implements AutoCloseable {
                 LOG.debug("Broker {} could not provide {}: {}", broker, extent, e.fault());
             }
         }
-        failed(Key.of(shard, extent), isCertain);
-        shard.stored().known().notRepaired(extent, isCertain);
+        notFetched(shard, extent, isCertain);
         return null;
     }
 
@@ -201,14 +207,29 @@ public final class Repairs implements AutoCloseable {
         return brokers;
     }
 
-    private void failed(Key key, boolean isCertain) {
+    /** Records the failure, unless the local bytes are readable again. */
+    private void notFetched(Shard shard, DamagedExtent extent, boolean isCertain) {
+        Key key = Key.of(shard, extent);
         long now = nanos.getAsLong();
-        if (failures.size() < FAILURES || failures.containsKey(key)) {
-            failures.merge(
-                    key,
-                    new Failure(now, now, isCertain),
-                    (before, one) -> new Failure(before.firstNanos(), now, isCertain));
+        Failure before = failures.getOrDefault(key, new Failure(now, now, now, isCertain));
+        long recheckNanos = before.recheckNanos();
+        if (now - recheckNanos >= 0) {
+            if (shard.stored().recheck(extent)) {
+                LOG.info(
+                        "Shard {}: offsets {} to {} of partition {} are readable again",
+                        shard.id(),
+                        extent.from(),
+                        extent.to() - 1,
+                        extent.partition());
+                failures.remove(key);
+                return;
+            }
+            recheckNanos = now + Math.min(MAX_RECHECK_NANOS, now - before.firstNanos());
         }
+        if (failures.size() < FAILURES || failures.containsKey(key)) {
+            failures.put(key, new Failure(before.firstNanos(), now, recheckNanos, isCertain));
+        }
+        shard.stored().known().notRepaired(extent, isCertain);
     }
 
     @Override

@@ -9,6 +9,7 @@ import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.storage.PartitionIndex;
 import io.millrace.storage.ShardLog;
+import io.millrace.storage.StorageException;
 import io.millrace.storage.clean.Refill;
 import io.millrace.storage.clean.RowChanges;
 import io.millrace.storage.index.ExtentRow;
@@ -256,6 +257,26 @@ public final class StoredExtents {
         } catch (DamageException e) {
             damaged.found(DamagedExtent.of(id, row, e.damage()));
         }
+    }
+
+    /** Reads a damaged extent from the disk again, and forgets the damage if the error was transient. */
+    public boolean recheck(DamagedExtent extent) {
+        ExtentRow row = extent.row();
+        return serving.call(() -> {
+            try (PartitionIndex.View view = index.view()) {
+                ExtentReader.Bytes stored = (offset, target) -> shardLog.readStored(row.extent(), offset, target);
+                whole(new ExtentReader(stored, row, EpochRow.all(view, row.partition())), row);
+                damaged.gone(row);
+                return true;
+            } catch (DamageException e) {
+                return false;
+            } catch (StorageException e) {
+                if (e.kind() != StorageException.Kind.GONE) {
+                    throw e;
+                }
+                return false;
+            }
+        });
     }
 
     /** As {@link #scan}, from an offset on. Returns the scan, which knows where it has ended. */
