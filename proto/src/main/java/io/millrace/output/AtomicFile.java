@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -16,9 +17,12 @@ import java.util.UUID;
 
 /**
  * Replaces small text files, so that a crash or a power failure leaves the old content or the new one. If the file is a
- * symbolic link, its target is replaced.
+ * symbolic link, its target is replaced. Every change is durable on return.
  */
 public final class AtomicFile {
+    /** Matches the names of temporary files. */
+    private static final String TEMPORARY_GLOB = ".????????-????-????-????-????????????.new";
+
     private AtomicFile() {}
 
     /** The new file has no permission that the old one lacked. */
@@ -39,6 +43,28 @@ public final class AtomicFile {
         }
     }
 
+    /** Renames a file or a directory within its directory. A file replaces an existing one. */
+    public static void rename(Path from, Path to) throws IOException {
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        if (isPosix(to)) {
+            try (FileChannel directory =
+                    FileChannel.open(Objects.requireNonNull(to.toAbsolutePath().getParent()))) {
+                directory.force(true);
+            }
+        }
+    }
+
+    /** Deletes the temporary files that crashes have left in a directory. No file in it may be being replaced. */
+    public static void deleteTemporaryFiles(Path directory) throws IOException {
+        if (Files.isDirectory(directory)) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, TEMPORARY_GLOB)) {
+                for (Path file : files) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+
     private static boolean isPosix(Path file) {
         return file.getFileSystem().supportedFileAttributeViews().contains("posix");
     }
@@ -52,14 +78,9 @@ public final class AtomicFile {
                 Channels.newOutputStream(out).write(text.getBytes(StandardCharsets.UTF_8));
                 out.force(true);
             }
-            Files.move(temporary, target, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            rename(temporary, target);
         } finally {
             Files.deleteIfExists(temporary);
-        }
-        if (isPosix(target)) {
-            try (FileChannel directory = FileChannel.open(Objects.requireNonNull(target.getParent()))) {
-                directory.force(true);
-            }
         }
     }
 }

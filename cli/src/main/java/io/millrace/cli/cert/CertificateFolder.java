@@ -8,9 +8,9 @@ import io.millrace.tls.BrokerUri;
 import io.millrace.tls.Identity;
 import io.millrace.tls.Pem;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
@@ -135,7 +135,9 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
         Files.createDirectories(folder);
         AtomicFile.replaceSecret(folder.resolve("user.key"), Pem.text(identity.key()));
         AtomicFile.replace(folder.resolve("user.pem"), text(identity.certificate()));
-        Files.copy(root.resolve(AUTHORITIES), folder.resolve(AUTHORITIES), StandardCopyOption.REPLACE_EXISTING);
+        AtomicFile.replace(
+                folder.resolve(AUTHORITIES),
+                new String(Files.readAllBytes(root.resolve(AUTHORITIES)), StandardCharsets.UTF_8));
         return folder;
     }
 
@@ -199,7 +201,9 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
         Files.createDirectories(folder);
         AtomicFile.replaceSecret(folder.resolve(KEY), Pem.text(identity.key()));
         AtomicFile.replace(folder.resolve(CERTIFICATE), text(identity.certificate()));
-        Files.copy(root.resolve(AUTHORITIES), folder.resolve(AUTHORITIES), StandardCopyOption.REPLACE_EXISTING);
+        AtomicFile.replace(
+                folder.resolve(AUTHORITIES),
+                new String(Files.readAllBytes(root.resolve(AUTHORITIES)), StandardCharsets.UTF_8));
     }
 
     private static String text(X509Certificate certificate) throws GeneralSecurityException {

@@ -33,9 +33,11 @@ import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.controller.Controller;
 import io.millrace.broker.metadata.replica.MetadataShard;
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -550,6 +552,28 @@ class ArchitectureTest {
             .haveRawType(MetadataShard.class);
 
     // ---- habits
+
+    /** The classes that may rename a file themselves. */
+    private static final String[] MAY_RENAME = {
+        "AtomicFile",
+        "DiskFiles", // serves SmallFile and the logs, whose tests simulate the disk
+        "IndexDirectory", // is in log-storage, which does not depend on proto
+        "DirectoryStore", // streams large objects, with a time limit for each step
+        "AuditLines" // rotates a log, and replaces no content
+    };
+
+    @ArchTest
+    static final ArchRule filesAreReplacedInOneWay = noClasses()
+            .that()
+            .haveNameNotMatching(".*\\.(" + String.join("|", MAY_RENAME) + ")(\\$.*)?")
+            .should()
+            .accessTargetWhere(DescribedPredicate.describe(
+                    "renames a file",
+                    access -> (access.getTargetOwner().isEquivalentTo(Files.class)
+                                    && access.getName().equals("move"))
+                            || (access.getTargetOwner().isEquivalentTo(File.class)
+                                    && access.getName().equals("renameTo"))))
+            .because("a file that is renamed without fsyncs can be empty after a power failure: use AtomicFile");
 
     /** String constants are not part of the imported classes, so this rule reads the class files. */
     @ArchTest

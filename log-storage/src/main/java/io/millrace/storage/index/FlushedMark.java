@@ -4,15 +4,13 @@ import io.millrace.storage.AppliedMark;
 import io.millrace.storage.Checksums;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
-import io.millrace.storage.file.Directories;
+import io.millrace.storage.file.DiskFiles;
+import io.millrace.storage.file.SmallFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 
 /**
  * The file FLUSHED next to RocksDB's own files: the mark of the last completed flush. RocksDB treats a manifest that
@@ -29,20 +27,11 @@ final class FlushedMark {
     /** Writes the mark. It is durable on return. */
     static void write(Path directory, AppliedMark mark) throws IOException {
         byte[] bytes = MetaRows.mark(mark);
-        ByteBuffer content = ByteBuffer.allocate(bytes.length + Integer.BYTES)
+        byte[] content = ByteBuffer.allocate(bytes.length + Integer.BYTES)
                 .put(bytes)
                 .putInt(Checksums.crc32c(bytes))
-                .flip();
-        Path fresh = directory.resolve(NAME + ".new");
-        try (FileChannel channel = FileChannel.open(
-                fresh, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
-            while (content.hasRemaining()) {
-                channel.write(content);
-            }
-            channel.force(true);
-        }
-        Files.move(fresh, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
-        Directories.force(directory);
+                .array();
+        SmallFile.write(DiskFiles.buffered(), directory, NAME, content);
     }
 
     /** Throws CORRUPT if an index with the mark {@code applied} has lost flushed rows. */

@@ -6,6 +6,7 @@ import io.millrace.broker.cluster.SteadyClock;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.output.AtomicFile;
 import io.millrace.replication.checkpoint.ReplicaPaths;
 import io.millrace.storage.file.Directories;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -134,6 +134,8 @@ public final class DataDirectory implements AutoCloseable {
                     StandardOpenOption.WRITE);
             FileLock lock = lock(root, channel);
             note(channel, pid);
+            AtomicFile.deleteTemporaryFiles(root);
+            AtomicFile.deleteTemporaryFiles(root.resolve(SHARDS));
             check.accept(new RecoveryFiles(root));
             Formation formation = formation(root);
             Identity identity = identity(root, clusterId, brokerId, dataShards, random, formation);
@@ -211,7 +213,7 @@ public final class DataDirectory implements AutoCloseable {
                     brokerId,
                     random.nextInt(1, Integer.MAX_VALUE),
                     dataShards);
-            write(file, fresh.text());
+            AtomicFile.replace(file, fresh.text());
             return fresh;
         }
         Identity found = Identity.parse(Files.readString(file), file.toString()).in(formation);
@@ -269,21 +271,6 @@ public final class DataDirectory implements AutoCloseable {
     private static @Nullable Formation formation(Path root) throws IOException {
         Path file = root.resolve(FORMATION_FILE);
         return Files.exists(file) ? FormationText.parse(Files.readString(file), file.toString()) : null;
-    }
-
-    /** Writes a file atomically: forces it under another name, renames it, then forces the directory. */
-    static void write(Path file, String text) throws IOException {
-        Path half = file.resolveSibling(file.getFileName() + ".new");
-        try (FileChannel channel = FileChannel.open(
-                half, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
-            ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
-            while (bytes.hasRemaining()) {
-                channel.write(bytes);
-            }
-            channel.force(true);
-        }
-        Files.move(half, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        force(file.toAbsolutePath().getParent());
     }
 
     static void force(@Nullable Path directory) throws IOException {
@@ -424,7 +411,7 @@ public final class DataDirectory implements AutoCloseable {
     private void note(Incarnations next) {
         if (!next.equals(incarnations) || !Files.exists(root.resolve(REPLICAS_FILE))) {
             try {
-                write(root.resolve(REPLICAS_FILE), next.text());
+                AtomicFile.replace(root.resolve(REPLICAS_FILE), next.text());
             } catch (IOException e) {
                 throw unwritable("Cannot write the list of replicas", e);
             }
@@ -440,7 +427,7 @@ public final class DataDirectory implements AutoCloseable {
         if (!Files.exists(root.resolve(SHARDS).resolve(BEGUN_FILE))) {
             try {
                 Files.createDirectories(root.resolve(SHARDS));
-                write(root.resolve(SHARDS).resolve(BEGUN_FILE), "");
+                AtomicFile.replace(root.resolve(SHARDS).resolve(BEGUN_FILE), "");
                 force(root);
             } catch (IOException e) {
                 throw unwritable("Cannot record that the initial replicas were created", e);
@@ -455,8 +442,7 @@ public final class DataDirectory implements AutoCloseable {
         try {
             Directories.delete(removed);
             if (Files.exists(all.resolve(Integer.toString(id)))) {
-                Files.move(all.resolve(Integer.toString(id)), removed, StandardCopyOption.ATOMIC_MOVE);
-                force(all);
+                AtomicFile.rename(all.resolve(Integer.toString(id)), removed);
                 Directories.delete(removed);
             }
         } catch (IOException e) {
@@ -482,7 +468,7 @@ public final class DataDirectory implements AutoCloseable {
     void refilling(int id, Instant now) {
         try {
             Files.createDirectories(root.resolve(SHARDS));
-            write(root.resolve(SHARDS).resolve(id + REFILLED_SUFFIX), now.toString());
+            AtomicFile.replace(root.resolve(SHARDS).resolve(id + REFILLED_SUFFIX), now.toString());
         } catch (IOException e) {
             throw unwritable("Cannot record that shard " + id + " is being rebuilt", e);
         }
@@ -530,7 +516,7 @@ public final class DataDirectory implements AutoCloseable {
     /** Records what the broker requires; forced on return. Faults: DIRECTORY_NOT_WRITABLE. */
     public void secure(SecurityLevel level) {
         try {
-            write(root.resolve(SECURITY_FILE), SecurityText.of(level));
+            AtomicFile.replace(root.resolve(SECURITY_FILE), SecurityText.of(level));
         } catch (IOException e) {
             throw unwritable("Cannot store the security level", e);
         }
@@ -548,7 +534,7 @@ public final class DataDirectory implements AutoCloseable {
     /** Stores a mark of the steady clock; forced on return. Faults: DIRECTORY_NOT_WRITABLE. */
     void storeClock(SteadyClock.Mark mark) {
         try {
-            write(root.resolve(CLOCK_FILE), mark.text() + "\n");
+            AtomicFile.replace(root.resolve(CLOCK_FILE), mark.text() + "\n");
         } catch (IOException e) {
             throw unwritable("Cannot write the file " + CLOCK_FILE, e);
         }
@@ -567,7 +553,7 @@ public final class DataDirectory implements AutoCloseable {
             throw new IllegalStateException("the directory belongs to cluster " + identity.clusterId());
         }
         try {
-            write(root.resolve(FORMATION_FILE), FormationText.of(joined));
+            AtomicFile.replace(root.resolve(FORMATION_FILE), FormationText.of(joined));
         } catch (IOException e) {
             throw Faults.failed(
                     ErrorCode.DIRECTORY_NOT_WRITABLE,

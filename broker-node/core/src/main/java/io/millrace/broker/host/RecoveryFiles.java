@@ -8,11 +8,11 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.RecoveryInput;
+import io.millrace.output.AtomicFile;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -88,8 +88,7 @@ public record RecoveryFiles(Path root) {
 
     public void finish() {
         try {
-            Files.move(root.resolve(JOURNAL), root.resolve(DONE), StandardCopyOption.ATOMIC_MOVE);
-            DataDirectory.force(root);
+            AtomicFile.rename(root.resolve(JOURNAL), root.resolve(DONE));
         } catch (IOException e) {
             throw unwritable(DONE, e);
         }
@@ -182,7 +181,7 @@ public record RecoveryFiles(Path root) {
 
     private void write(String name, String text) {
         try {
-            DataDirectory.write(root.resolve(name), text);
+            AtomicFile.replace(root.resolve(name), text);
         } catch (IOException e) {
             throw unwritable(name, e);
         }

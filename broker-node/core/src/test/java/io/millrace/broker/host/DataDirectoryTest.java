@@ -122,6 +122,14 @@ final class DataDirectoryTest {
     }
 
     @Test
+    void deletesTheTemporaryFileOfAnInterruptedFirstStart() throws IOException {
+        Files.createDirectories(root());
+        Path temporary = Files.writeString(root().resolve("." + CLUSTER + ".new"), "format=1\nclus");
+        open(CLUSTER, 1).close();
+        assertThat(temporary).doesNotExist();
+    }
+
+    @Test
     void doesNotTakeShardsWithoutAnIdentityForNew() throws IOException {
         open(CLUSTER, 1).close();
         Files.delete(root().resolve("identity"));

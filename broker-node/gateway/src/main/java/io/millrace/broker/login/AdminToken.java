@@ -3,17 +3,14 @@ package io.millrace.broker.login;
 import io.millrace.broker.access.TokenText;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.output.AtomicFile;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,24 +44,12 @@ public final class AdminToken {
      */
     public void write(Path dataDirectory, String address, @Nullable Path authorities, String serverName) {
         Path file = dataDirectory.resolve(FILE);
-        Path next = dataDirectory.resolve(FILE + ".new");
         try {
-            Files.deleteIfExists(next);
-            if (next.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-                Files.createFile(
-                        next, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-            }
             String text = "address=" + address + "\ntoken=" + token.reveal() + "\n"
                     + (authorities == null ? "" : "authorities=" + authorities.toAbsolutePath() + "\n")
                     + (serverName.isEmpty() ? "" : "server-name=" + serverName + "\n");
             // A path can contain backslashes, which start escape sequences in a properties file.
-            Files.writeString(
-                    next,
-                    text.replace("\\", "\\\\"),
-                    StandardCharsets.UTF_8,
-                    StandardOpenOption.CREATE,
-                    StandardOpenOption.WRITE);
-            Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+            AtomicFile.replaceSecret(file, text.replace("\\", "\\\\"));
         } catch (IOException e) {
             throw Faults.failed(
                     ErrorCode.DIRECTORY_NOT_WRITABLE, file.toString(), "Cannot write " + file + ": " + e + ".", e);

@@ -3,21 +3,19 @@ package io.millrace.broker.tls;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.output.AtomicFile;
+import io.millrace.storage.file.Directories;
 import io.millrace.tls.Authority;
 import io.millrace.tls.Identity;
 import io.millrace.tls.Pem;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,19 +61,11 @@ public final class OwnCertificate {
         Authority authority = Authority.create(now, VALIDITY, random);
         Identity identity = authority.broker(broker, hosts, now, VALIDITY, random);
         Path half = folder.resolveSibling(FOLDER + ".new");
+        Directories.delete(half);
         Files.createDirectories(half);
-        Path key = half.resolve("broker.key");
-        Files.deleteIfExists(key);
-        if (key.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-            Files.createFile(key, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
-        }
-        write(key, Pem.text(identity.key()));
-        write(half.resolve("broker.pem"), Pem.text(identity.certificate()));
-        write(half.resolve("ca.pem"), Pem.text(authority.identity().certificate()));
-        Files.move(half, folder, StandardCopyOption.ATOMIC_MOVE); // all files or none
-    }
-
-    private static void write(Path file, String text) throws IOException {
-        Files.write(file, List.of(text.stripTrailing()), StandardCharsets.US_ASCII);
+        AtomicFile.replaceSecret(half.resolve("broker.key"), Pem.text(identity.key()));
+        AtomicFile.replace(half.resolve("broker.pem"), Pem.text(identity.certificate()));
+        AtomicFile.replace(half.resolve("ca.pem"), Pem.text(authority.identity().certificate()));
+        AtomicFile.rename(half, folder); // all files or none
     }
 }

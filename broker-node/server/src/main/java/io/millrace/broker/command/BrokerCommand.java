@@ -9,13 +9,12 @@ import io.millrace.broker.frontend.OpenPort;
 import io.millrace.broker.process.ExitCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.output.AtomicFile;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -222,15 +221,12 @@ public final class BrokerCommand implements Callable<Integer> {
         Path file = readyFile;
         if (file != null) {
             try {
-                Path half = file.resolveSibling(file.getFileName() + ".new");
-                Files.writeString(
-                        half,
+                AtomicFile.replace(
+                        file,
                         "{\"host\":\"" + broker.host() + "\",\"grpcPort\":" + broker.grpcPort() + ",\"httpPort\":"
                                 + broker.httpPort() + ",\"pid\":"
                                 + ProcessHandle.current().pid() + ",\"clusterId\":\""
-                                + broker.clusterId() + "\"" + peerPorts(broker) + protocolPorts(ports) + "}\n",
-                        StandardCharsets.UTF_8);
-                Files.move(half, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+                                + broker.clusterId() + "\"" + peerPorts(broker) + protocolPorts(ports) + "}\n");
             } catch (IOException e) {
                 broker.close();
                 throw new UncheckedIOException("cannot write the ready file " + file, e);

@@ -52,7 +52,7 @@ public record ConfigurationFile(Path current) {
         if (applied.isEmpty()) {
             Files.delete(file); // Ratis writes it again when it applies the next configuration.
         } else {
-            RaftDirectory.replace(file, applied.get(applied.size() - 1).toByteArray());
+            RaftDirectory.replace(current, NAME, applied.get(applied.size() - 1).toByteArray());
         }
         Directories.force(current);
         log.warn("{} was corrupt; continuing with the members in the Raft log", file);

@@ -9,15 +9,13 @@ import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
 import io.millrace.storage.file.Directories;
 import io.millrace.storage.file.DiskFiles;
+import io.millrace.storage.file.SmallFile;
 import java.io.IOException;
 import java.io.Reader;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -126,7 +124,7 @@ public final class RaftDirectory implements RaftFiles {
                 .setIndex(raftIndex)
                 .setConfigurationEntry(RaftConfigurationProto.newBuilder().addPeers(peer))
                 .build();
-        replace(current.resolve(ConfigurationFile.NAME), entry.toByteArray());
+        replace(current, ConfigurationFile.NAME, entry.toByteArray());
         writeTerm(current, term);
         Directories.force(current);
     }
@@ -152,17 +150,11 @@ public final class RaftDirectory implements RaftFiles {
 
     private static void writeTerm(Path current, long term) throws IOException {
         String text = TERM + "=" + term + "\n" + VOTE + "=\n";
-        replace(current.resolve(META_FILE), text.getBytes(StandardCharsets.UTF_8));
+        replace(current, META_FILE, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Replaces a file atomically. The caller forces the directory. */
-    static void replace(Path file, byte[] bytes) throws IOException {
-        Path half = file.resolveSibling(file.getFileName() + ".new");
-        Files.write(half, bytes);
-        try (FileChannel channel = FileChannel.open(half, StandardOpenOption.WRITE)) {
-            channel.force(true);
-        }
-        Files.move(half, file, StandardCopyOption.ATOMIC_MOVE);
+    static void replace(Path current, String name, byte[] bytes) throws IOException {
+        SmallFile.write(DiskFiles.buffered(), current, name, bytes);
     }
 
     /** Returns whether there is a term file without a term. Ratis leaves such a file if the disk is full. */
