@@ -3,11 +3,21 @@ package io.millrace.amqp;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.Shared;
+import io.millrace.broker.fixture.TestBroker;
+import io.millrace.broker.fixture.UniqueName;
+import io.millrace.client.Header;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
+import io.millrace.fields.AmqpHeaders;
 import io.millrace.testing.FullStage;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -67,6 +77,30 @@ final class KeptDeadLettersTest extends BrokerFixture {
 
         bind("orders", "late", "unknown", Map.of());
         take("late");
+    }
+
+    /** This holds for every strategy. Only another protocol can store such properties. */
+    @Test
+    void aLetterWithMalformedPropertiesStaysAndDoesNotBlockOthers(@Shared TestBroker shared, @UniqueName String name)
+            throws Exception {
+        try (DeadLetterFixture fixture = new DeadLetterFixture(shared, name);
+                Producer producer = fixture.client.newProducer()) {
+            fixture.bindTarget();
+            fixture.declare(false, false, Map.of("x-max-length", 1));
+            Header malformed = new Header(AmqpHeaders.PROPERTIES, HexFormat.of().parseHex("2000ffffffff"));
+            producer.send(ProducerRecord.of(fixture.topic(), new byte[] {7})
+                            .toPartition(0)
+                            .withHeaders(List.of(malformed)))
+                    .get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            fixture.publish(2);
+
+            assertThat(fixture.letters(1, "maxlen")).containsExactly(0);
+            await().atMost(PATIENCE)
+                    .untilAsserted(() -> assertThat(fixture.client.queues().dead(name, 10))
+                            .extracting(dead -> dead.message().offset())
+                            .containsExactly(0L));
+            assertThat(fixture.client.queues().purgeDead(name, "")).isOne();
+        }
     }
 
     @Test

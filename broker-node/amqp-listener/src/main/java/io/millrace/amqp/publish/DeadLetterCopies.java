@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes the dead letters of one queue, and charges them to its namespace. A message that leads to no queue, or that a
- * full queue refuses, is dropped unless its {@link DeadLetterRoute} keeps it. A message that {@link DeadLetterRights} refuses
- * always stays. Called by one thread at a time.
+ * full queue refuses, is dropped unless its {@link DeadLetterRoute} keeps it. A message that {@link DeadLetterRights} refuses,
+ * or whose properties are malformed, always stays. Called by one thread at a time.
  */
 final class DeadLetterCopies {
     /** Maximum number of kept messages that some of their target queues have, and others do not. */
@@ -37,10 +37,17 @@ final class DeadLetterCopies {
     /** The queues that have a kept message already, by its offset. They get no second copy. */
     private final Map<Long, Set<UUID>> copiedTo = new ConcurrentHashMap<>();
 
-    /** @param isDone completes when the copies are stored or have failed, with whether the queue may forget the message */
-    record Sent(long bytes, CompletableFuture<Boolean> isDone) {
+    /**
+     * @param isDone completes when the copies are stored or have failed, with whether the queue may forget the message
+     * @param isMalformed whether the message can never be copied, so that a retry is useless
+     */
+    record Sent(long bytes, CompletableFuture<Boolean> isDone, boolean isMalformed) {
         static Sent nothing(boolean isDone) {
-            return new Sent(0, CompletableFuture.completedFuture(isDone));
+            return new Sent(0, CompletableFuture.completedFuture(isDone), false);
+        }
+
+        static Sent malformed() {
+            return new Sent(0, CompletableFuture.completedFuture(false), true);
         }
     }
 
@@ -62,8 +69,11 @@ final class DeadLetterCopies {
         Instant time = Instant.ofEpochSecond(TimeUnit.MICROSECONDS.toSeconds(row.changedMicros()));
         Envelope letter = new DeadMessage(queue, message, record.headers(), reason, time)
                 .route(exchanges.of(queue.topic().namespace()), route.exchange(), route.key());
-        if (letter == null || letter.targets().isEmpty()) {
-            return Sent.nothing(letter == null || !route.keepsLetters());
+        if (letter == null) {
+            return Sent.malformed();
+        }
+        if (letter.targets().isEmpty()) {
+            return Sent.nothing(!route.keepsLetters());
         }
         Set<UUID> served = copiedTo.getOrDefault(row.offset(), Set.of());
         if (!hasRoom(queue, letter)) {
@@ -92,7 +102,7 @@ final class DeadLetterCopies {
             });
             all = all.thenCombine(done, Boolean::logicalAnd);
         }
-        return new Sent(bytes * targets.size(), all);
+        return new Sent(bytes * targets.size(), all, false);
     }
 
     /** Notes that the queue no longer has these messages. */

@@ -1,5 +1,7 @@
 package io.millrace.amqp.publish;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import com.google.common.collect.Maps;
 import com.google.common.primitives.ImmutableLongArray;
 import io.millrace.amqp.queue.AmqpQueue;
@@ -23,6 +25,7 @@ import io.millrace.broker.quota.Tenant;
 import io.millrace.broker.quota.Throttle;
 import io.millrace.record.LogRecord;
 import io.millrace.replication.state.queue.QueueRecord;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +68,12 @@ public final class DeadLetterMoves {
 
     /** The movers whose last pass has left messages, with the times of their next passes. */
     private final Map<Mover, Long> paused = new ConcurrentHashMap<>();
+
+    /** The ids of the queues whose malformed messages were logged recently. Each pass finds them again. */
+    private final Cache<UUID, Boolean> withMalformed = CacheBuilder.newBuilder()
+            .maximumSize(10_000)
+            .expireAfterWrite(Duration.ofMinutes(10))
+            .build();
 
     /** No feed may report the dead messages of these topics' queues to a new leader. */
     private final SelectedTopics draining =
@@ -251,9 +260,14 @@ public final class DeadLetterMoves {
                         isHeld = true;
                         break;
                     }
-                    results.put(offset, sent.isDone());
-                    budget -= sent.bytes();
-                } else if (row != null && queue.entry().isDraining()) {
+                    if (sent.isMalformed()) {
+                        warnOfMalformed(offset);
+                    } else {
+                        results.put(offset, sent.isDone());
+                        budget -= sent.bytes();
+                    }
+                }
+                if (row != null && !results.containsKey(offset) && queue.entry().isDraining()) {
                     hasKept = true; // The pause keeps the periodic check from reading it again at once.
                 }
                 handled++;
@@ -273,6 +287,17 @@ public final class DeadLetterMoves {
                                 return continues;
                             },
                             calls);
+        }
+
+        private void warnOfMalformed(long offset) {
+            if (withMalformed.asMap().putIfAbsent(queue.entry().id(), true) == null) {
+                LOG.warn(
+                        "Cannot dead-letter the message at offset {} of queue {}, because its AMQP properties are"
+                                + " malformed. It stays in the queue. Read it with 'millrace queue browse --dead', and"
+                                + " discard it with 'millrace queue purge --dead'.",
+                        offset,
+                        queue.qualifiedName());
+            }
         }
 
         private void forget(PendingLetters letters, Map<Long, CompletableFuture<Boolean>> results) {

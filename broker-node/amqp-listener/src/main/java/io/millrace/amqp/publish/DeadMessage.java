@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 record DeadMessage(AmqpQueue queue, Message message, List<RecordHeader> recordHeaders, Reason reason, Instant time) {
     private static final Logger LOG = LoggerFactory.getLogger(DeadMessage.class);
 
-    /** Routes the message through the queue's dead-letter exchange; null: it is to be dropped. */
+    /** Routes the message through the queue's dead-letter exchange; null: there is none, or the properties are malformed. */
     @Nullable
     Envelope route(AmqpExchanges exchanges) {
         String exchange = queue.policy().deadLetterExchange();
@@ -34,7 +34,11 @@ record DeadMessage(AmqpQueue queue, Message message, List<RecordHeader> recordHe
                 : route(exchanges, exchange, queue.policy().deadLetterKey());
     }
 
-    /** @param key null: the message keeps its own routing keys */
+    /**
+     * Returns null if the properties are malformed.
+     *
+     * @param key null: the message keeps its own routing keys
+     */
     @Nullable
     Envelope route(AmqpExchanges exchanges, String exchange, @Nullable String key) {
         try {
@@ -56,7 +60,7 @@ record DeadMessage(AmqpQueue queue, Message message, List<RecordHeader> recordHe
                     targets(exchanges, exchange, new RoutedMessage(keys, read.headers(), properties)),
                     Set.of());
         } catch (AmqpException e) {
-            LOG.warn("Dropped a dead-lettered message of queue {} because its properties are corrupt", queue.name(), e);
+            LOG.debug("A dead-lettered message of queue {} has malformed properties", queue.name(), e);
             return null;
         }
     }
