@@ -137,6 +137,10 @@ data-directory: /var/lib/millrace
 # Interval between the starts of two scrub passes. If a pass takes longer, the next one starts immediately.
 #storage.scrub-interval: 1d
 
+# How long retention, compaction and x-expires delete nothing after cluster recover has recovered the
+# metadata, which may lack the latest changes of these settings. Use the same value on all brokers.
+#storage.recovery-pause: 1d
+
 # Where the cluster stores backups and offloads old records: s3://bucket/prefix, or an existing directory that
 # all brokers share. Empty means no backups. Use the same value on all brokers.
 #object-store.url:

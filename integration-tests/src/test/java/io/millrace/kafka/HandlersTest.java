@@ -207,7 +207,8 @@ class HandlersTest {
                 one.layout(),
                 one.quotas(),
                 one.backups(),
-                one.links());
+                one.links(),
+                0);
     }
 
     private void assertListed(Integer... brokers) throws Exception {

@@ -11,6 +11,7 @@ import io.millrace.broker.core.Core;
 import io.millrace.broker.frontend.FrontEndContext;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.QueueListener;
+import io.millrace.broker.settings.DeletionPause;
 import java.util.UUID;
 
 /** What the leader of a queue does for it without a request: dead letters, and the end of unused queues. Thread safe. */
@@ -28,7 +29,12 @@ public final class QueueMaintenance implements QueueListener {
             FrontEndContext context) {
         this.deadLetters = new DeadLetterMoves(core.queues(), exchanges, operations, publisher, context);
         this.queues = queues;
-        this.unused = new UnusedQueues(core.partitions(), queues, operations, context.nanos());
+        this.unused = new UnusedQueues(
+                core.partitions(),
+                queues,
+                operations,
+                new DeletionPause(core.settings(), context.time()),
+                context.nanos());
     }
 
     @Override

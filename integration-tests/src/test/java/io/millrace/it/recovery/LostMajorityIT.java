@@ -6,11 +6,14 @@ import static io.millrace.it.recovery.Records.numbered;
 import static io.millrace.it.recovery.Records.read;
 import static io.millrace.it.recovery.Records.readToEnd;
 import static io.millrace.it.recovery.Records.write;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Futures;
+import com.rabbitmq.client.Connection;
+import com.rabbitmq.client.ConnectionFactory;
 import io.grpc.ManagedChannel;
 import io.millrace.client.Access;
 import io.millrace.client.Backups;
@@ -21,6 +24,8 @@ import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
 import io.millrace.client.OffsetOutOfRangeException;
+import io.millrace.client.Producer;
+import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.Schemas;
@@ -76,6 +81,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class LostMajorityIT {
     private static final Path RUNBOOK = Path.of("../docs/operate/runbook.md");
     private static final long RUNBOOK_GAP = 1_000_000_000;
+    private static final String RETENTION = "retention.millis";
+    private static final String CLEANUP = "cleanup.policy";
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final org.apache.kafka.common.TopicPartition KAFKA_ORDERS =
             new org.apache.kafka.common.TopicPartition("orders", 0);
@@ -189,6 +196,7 @@ final class LostMajorityIT {
                         .onLoopback()
                         .secured()
                         .withKafka()
+                        .withAmqp()
                         .settings("storage.shards=1", "audit.file=audit.log")
                         .start();
                 MillraceClient client = Millrace.connect(cluster.credentials()
@@ -196,10 +204,23 @@ final class LostMajorityIT {
                         .build())) {
             cluster.awaitHealthy();
             Stream.of("orders", "people").forEach(topic -> cluster.createTopic(NewTopic.of(topic, 1)));
+            List<String> extended = List.of("history", "forgotten");
+            extended.forEach(
+                    topic -> cluster.createTopic(NewTopic.of(topic, 1).configuredBy(Map.of(RETENTION, "1000"))));
+            cluster.createTopic(NewTopic.of("table", 1).configuredBy(Map.of(CLEANUP, "compact")));
             var unusedUser = client.access().createUser("eve", null, List.of(), false);
             int dollars = register(client, "dollars");
 
+            // The survivor's metadata ends here, and its records a little later.
             Path metadata = snapshot(cluster, 0, "shards/0");
+            extended.forEach(topic -> set(client, topic, RETENTION, "1d"));
+            set(client, "table", CLEANUP, "delete");
+            extended.forEach(topic -> write(client, topic, "kept", 3));
+            try (Producer producer = client.newProducer()) {
+                numbered("row", 3)
+                        .forEach(row -> producer.send(ProducerRecord.of("table", new byte[1], row.getBytes(UTF_8)))
+                                .join());
+            }
             write(client, "orders", "early", 20);
             write(client, "people", "person", 2);
             Path survivor = snapshot(cluster, 1, "");
@@ -226,6 +247,31 @@ final class LostMajorityIT {
             assertThat(client.access().users()).extracting(Access.User::name).contains("eve");
             assertThat(read(client, "people")).hasSize(2);
             assertRepetitionsAreNamed(cluster, plan, revoked);
+            declareExpiringQueue(cluster);
+            await().atMost(PATIENCE).during(Duration.ofSeconds(7)).untilAsserted(() -> {
+                Stream.of("history", "forgotten", "table")
+                        .forEach(topic -> assertThat(read(client, topic)).hasSize(3));
+                assertThat(client.queues().list()).hasSize(1);
+            });
+
+            // The operator repeats only one change, adds brokers, and ends the pause.
+            set(client, "history", RETENTION, "1d");
+            cluster.configure("storage.recovery-pause=0s", "cluster.join-only=true");
+            var unusedTime = cluster.stop(1);
+            List.of(2, 3).forEach(cluster::wipe);
+            cluster.ids().forEach(cluster::restart);
+            cluster.awaitHealthy();
+            // The records can expire while they are read.
+            await().atMost(PATIENCE)
+                    .ignoreExceptionsInstanceOf(OffsetOutOfRangeException.class)
+                    .untilAsserted(() -> {
+                        assertThat(read(client, "forgotten")).isEmpty();
+                        assertThat(read(client, "table")).containsExactly("row-2");
+                        assertThat(client.queues().list()).isEmpty();
+                    });
+            assertThat(read(client, "history")).hasSize(3);
+            assertThat(read(client, "orders")).hasSize(30);
+            assertRepetitionsAreNamed(cluster, plan, revoked);
         }
     }
 
@@ -237,6 +283,10 @@ final class LostMajorityIT {
         cluster.resume(1);
         cluster.awaitHealthy();
         return copy;
+    }
+
+    private static void set(MillraceClient client, String topic, String key, String value) {
+        var unused = client.admin().alterTopicConfig(topic, Map.of(key, value), List.of());
     }
 
     private static int register(MillraceClient client, String field) {
@@ -282,6 +332,19 @@ final class LostMajorityIT {
         try (Program kcat = Program.start(home, Map.of(), command)) {
             assertThat(kcat.awaitEnd(PATIENCE)).as(kcat.output()).isZero();
             return kcat.lines("new-");
+        }
+    }
+
+    private static void declareExpiringQueue(ForkedCluster cluster) throws Exception {
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.useSslProtocol(cluster.credentials().sslContext());
+        factory.setHost(cluster.host(1));
+        factory.setPort(cluster.amqpPort(1));
+        factory.setUsername(Credentials.USER);
+        factory.setPassword(cluster.credentials().token());
+        factory.setHandshakeTimeout(60_000);
+        try (Connection connection = factory.newConnection()) {
+            connection.createChannel().queueDeclare("idle", true, false, false, Map.of("x-expires", 1_000));
         }
     }
 

@@ -2,9 +2,11 @@ package io.millrace.amqp.topology;
 
 import io.millrace.amqp.queue.AmqpQueue;
 import io.millrace.amqp.queue.QueueOperations;
+import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.queue.worker.QueueReason;
+import io.millrace.broker.settings.DeletionPause;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -15,12 +17,14 @@ import java.util.stream.Collectors;
 
 /**
  * Deletes the queues that have an expiry and that no client uses. The leader of a queue measures the time, which begins
- * again with a new leader or another expiry. {@link #look} is called by one thread at a time.
+ * again with a new leader, with another expiry, and after a {@link DeletionPause}. {@link #look} is called by one thread
+ * at a time.
  */
 public final class UnusedQueues {
     private final Partitions partitions;
     private final AmqpQueues queues;
     private final QueueOperations operations;
+    private final DeletionPause pause;
     private final LongSupplier nanos;
 
     /** When each queue was used last, by its id. */
@@ -31,10 +35,16 @@ public final class UnusedQueues {
 
     private record Use(long nanos, long expiresMillis) {}
 
-    public UnusedQueues(Partitions partitions, AmqpQueues queues, QueueOperations operations, LongSupplier nanos) {
+    public UnusedQueues(
+            Partitions partitions,
+            AmqpQueues queues,
+            QueueOperations operations,
+            DeletionPause pause,
+            LongSupplier nanos) {
         this.partitions = partitions;
         this.queues = queues;
         this.operations = operations;
+        this.pause = pause;
         this.nanos = nanos;
     }
 
@@ -45,7 +55,12 @@ public final class UnusedQueues {
 
     /** Deletes the queues that are due. */
     public void look() {
-        List<AmqpQueue> ledHere = AmqpQueue.of(expiring.in(partitions.image().topics())).stream()
+        ClusterImage image = partitions.image();
+        if (pause.appliesTo(image)) {
+            used.clear();
+            return;
+        }
+        List<AmqpQueue> ledHere = AmqpQueue.of(expiring.in(image.topics())).stream()
                 .filter(queue -> queue.policy().expiresMillis() > 0 && operations.isLedHere(queue))
                 .toList();
         used.keySet()

@@ -82,7 +82,8 @@ final class SimulatedCluster {
                 Layout.INITIAL,
                 QuotaSet.EMPTY,
                 BackupState.NONE,
-                ClusterImage.EMPTY.links());
+                ClusterImage.EMPTY.links(),
+                0);
     }
 
     FeedMemory.Limits feedMemory() {

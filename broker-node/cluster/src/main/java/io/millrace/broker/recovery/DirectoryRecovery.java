@@ -4,6 +4,7 @@ import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.host.DataDirectory;
 import io.millrace.broker.host.RecoveryFiles;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.RecoveryChanges;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataRows;
@@ -240,7 +241,7 @@ public final class DirectoryRecovery {
     private void change(RecoveryPlan.Part part, Rows rows, StoppedReplica replica) {
         if (part.shard() == ShardEntry.METADATA_SHARD) {
             // Only the rows that differ are written, so the users and rules stay, although the images lack them.
-            MetadataRows.write(rows, plan.before(), plan.after());
+            MetadataRows.write(rows, plan.before(), RecoveryChanges.recoveredAt(plan.after(), time.millis()));
         } else {
             List<Topic> topics = RecoveryPlan.topicsOf(plan.after(), part.shard());
             part.alignment()

@@ -53,6 +53,12 @@ final class PlanText {
             lines.add("The data directories of these brokers are refused from now on: "
                     + Survivors.list(plan.lostDirectories().keySet()) + ".");
         }
+        if (plan.recoversMetadata()) {
+            lines.add(
+                    "Retention, compaction and x-expires delete nothing for storage.recovery-pause after this command, by default a day.");
+            lines.add(
+                    "Repeat lost changes of these settings in that time. The TTLs and length limits of queues still apply.");
+        }
         if (plan.recoversMetadata() && plan.after().backups().isFenced()) {
             lines.add("Backups and offloading stop until you run: millrace backup init");
         }

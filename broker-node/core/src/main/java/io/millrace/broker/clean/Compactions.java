@@ -46,7 +46,7 @@ public final class Compactions implements AutoCloseable {
     private static final int MAX_KEYS = 750_000;
 
     private final Supplier<ClusterImage> image;
-    private final BooleanSupplier isCurrent;
+    private final BooleanSupplier mayDelete;
     private final IntFunction<@Nullable Shard> shards;
     private final LongSupplier nanos;
     private final RatePace pace;
@@ -59,21 +59,21 @@ public final class Compactions implements AutoCloseable {
     private final Map<PartitionId, Long> waiting = new HashMap<>();
 
     /**
-     * @param isCurrent whether the image is the newest: no records are removed by settings that may have changed
+     * @param mayDelete whether the settings in the image are certain to apply: no records are removed by others
      * @param shards by id; null: not open here
      * @param time of the rounds
      * @param nanos the monotonic clock
      */
     public Compactions(
             Supplier<ClusterImage> image,
-            BooleanSupplier isCurrent,
+            BooleanSupplier mayDelete,
             IntFunction<@Nullable Shard> shards,
             long bytesPerSecond,
             Time time,
             LongSupplier nanos,
             TaskScheduler scheduler) {
         this.image = image;
-        this.isCurrent = isCurrent;
+        this.mayDelete = mayDelete;
         this.shards = shards;
         this.nanos = nanos;
         this.pace = new RatePace(bytesPerSecond, nanos);
@@ -101,7 +101,7 @@ public final class Compactions implements AutoCloseable {
 
     /** Compacts a partition by the topic's present settings: the partitions before this one may have taken hours. */
     private void look(UUID id, int number) {
-        Topic topic = isCurrent.getAsBoolean() ? image.get().topic(id) : null;
+        Topic topic = mayDelete.getAsBoolean() ? image.get().topic(id) : null;
         if (topic != null && compacts(topic)) {
             compact(topic, number, CleanupConfig.effective(topic.config()).rules());
         }

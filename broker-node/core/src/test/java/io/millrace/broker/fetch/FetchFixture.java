@@ -249,7 +249,8 @@ abstract class FetchFixture {
                 Layout.INITIAL,
                 QuotaSet.EMPTY,
                 BackupState.NONE,
-                ClusterImage.EMPTY.links());
+                ClusterImage.EMPTY.links(),
+                0);
     }
 
     static long deadline() {

@@ -140,7 +140,8 @@ public final class ForwardingRig implements AutoCloseable {
                 empty.layout(),
                 empty.quotas(),
                 empty.backups(),
-                empty.links());
+                empty.links(),
+                0);
     }
 
     /** Returns a deadline that no passing test reaches. */

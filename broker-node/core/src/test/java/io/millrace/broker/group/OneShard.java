@@ -153,7 +153,8 @@ final class OneShard implements AutoCloseable {
                 formed.layout(),
                 QuotaSet.EMPTY,
                 BackupState.NONE,
-                ClusterImage.EMPTY.links());
+                ClusterImage.EMPTY.links(),
+                0);
     }
 
     @Override

@@ -91,6 +91,7 @@ class BrokerSurveyTest {
                 empty.layout(),
                 QuotaSet.EMPTY,
                 BackupState.NONE,
-                ClusterImage.EMPTY.links());
+                ClusterImage.EMPTY.links(),
+                0);
     }
 }

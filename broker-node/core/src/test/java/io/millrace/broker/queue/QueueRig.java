@@ -220,7 +220,8 @@ final class QueueRig implements AutoCloseable {
                 Layout.INITIAL,
                 QuotaSet.EMPTY,
                 BackupState.NONE,
-                ClusterImage.EMPTY.links());
+                ClusterImage.EMPTY.links(),
+                0);
     }
 
     private long nanos() {

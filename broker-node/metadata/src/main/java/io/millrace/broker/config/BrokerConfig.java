@@ -347,7 +347,8 @@ public record BrokerConfig(
             long rewriteRate,
             long recallRate,
             long scrubRate,
-            Duration scrubInterval) {
+            Duration scrubInterval,
+            Duration recoveryPause) {
         public Storage {
             Settings.SHARDS.check(shards);
             Settings.SEGMENT_BYTES.check(segmentBytes);
@@ -356,6 +357,7 @@ public record BrokerConfig(
             Settings.RECALL_RATE.check(recallRate);
             Settings.SCRUB_RATE.check(scrubRate);
             Settings.SCRUB_INTERVAL.check(scrubInterval);
+            Settings.RECOVERY_PAUSE.check(recoveryPause);
         }
     }
 

@@ -196,7 +196,8 @@ public final class ConfigLoader {
                         value(Settings.REWRITE_RATE),
                         value(Settings.RECALL_RATE),
                         value(Settings.SCRUB_RATE),
-                        value(Settings.SCRUB_INTERVAL)),
+                        value(Settings.SCRUB_INTERVAL),
+                        value(Settings.RECOVERY_PAUSE)),
                 new BackupConfig(
                         objectStore(Settings.OBJECT_STORE_URL),
                         objectStore(Settings.OBJECT_STORE_SOURCE_URL),

@@ -193,6 +193,13 @@ public final class Settings {
             "1d",
             "Interval between the starts of two scrub passes. If a pass takes longer, the next one starts"
                     + " immediately.");
+    public static final Setting<Duration> RECOVERY_PAUSE = clusterWide(Setting.duration(
+            "storage.recovery-pause",
+            Duration.ZERO,
+            Duration.ofDays(365),
+            "1d",
+            "How long retention, compaction and x-expires delete nothing after cluster recover has recovered the"
+                    + " metadata, which may lack the latest changes of these settings."));
     public static final Setting<Long> MAX_BATCH_BYTES = Setting.bytes(
             "limits.max-batch-bytes",
             64 * KIB,
@@ -676,6 +683,7 @@ public final class Settings {
             RECALL_RATE,
             SCRUB_RATE,
             SCRUB_INTERVAL,
+            RECOVERY_PAUSE,
             OBJECT_STORE_URL,
             OBJECT_STORE_SOURCE_URL,
             OBJECT_STORE_ENDPOINT,

@@ -17,14 +17,20 @@ import java.util.Map;
  * @param producers how long the state of an idle producer is kept
  * @param doneTime how long a new AMQP queue keeps completed messages
  * @param doneBytes the size up to which it keeps them
+ * @param recoveryPause how long the {@link DeletionPause} lasts
  */
 public record RetentionSettings(
-        Retention topics, Duration backups, Duration producers, Duration doneTime, long doneBytes) {
+        Retention topics,
+        Duration backups,
+        Duration producers,
+        Duration doneTime,
+        long doneBytes,
+        Duration recoveryPause) {
     private static final Duration CENTURY = Duration.ofDays(36_500);
 
     /** No data expires by these values. */
     static final RetentionSettings UNLIMITED =
-            new RetentionSettings(Retention.FOREVER, CENTURY, CENTURY, CENTURY, Long.MAX_VALUE);
+            new RetentionSettings(Retention.FOREVER, CENTURY, CENTURY, CENTURY, Long.MAX_VALUE, CENTURY);
 
     static RetentionSettings of(BrokerConfig config) {
         return new RetentionSettings(
@@ -33,7 +39,8 @@ public record RetentionSettings(
                 config.backup().retention(),
                 config.limits().producerExpiry(),
                 config.amqp().keepDoneTime(),
-                config.amqp().keepDoneBytes());
+                config.amqp().keepDoneBytes(),
+                config.storage().recoveryPause());
     }
 
     /** Raises each value to that of another broker, whose settings are given as text by their keys. */
@@ -47,7 +54,8 @@ public record RetentionSettings(
                 larger(backups, Settings.BACKUP_RETENTION, other),
                 larger(producers, Settings.PRODUCER_EXPIRY, other),
                 larger(doneTime, Settings.AMQP_KEEP_DONE_TIME, other),
-                larger(doneBytes, Settings.AMQP_KEEP_DONE_BYTES, other));
+                larger(doneBytes, Settings.AMQP_KEEP_DONE_BYTES, other),
+                larger(recoveryPause, Settings.RECOVERY_PAUSE, other));
     }
 
     private static <T extends Comparable<? super T>> T larger(T value, Setting<T> setting, Map<String, String> other) {

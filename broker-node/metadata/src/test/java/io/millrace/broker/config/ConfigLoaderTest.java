@@ -37,7 +37,15 @@ final class ConfigLoaderTest {
                         new BrokerConfig.Copies(
                                 Duration.ofSeconds(15), false, 200_000, 2L << 30, 64L << 20, Duration.ofMinutes(5), 80),
                         new BrokerConfig.Storage(
-                                2, true, 256L << 20, 1L << 30, 32L << 20, 32L << 20, 8L << 20, Duration.ofDays(1)),
+                                2,
+                                true,
+                                256L << 20,
+                                1L << 30,
+                                32L << 20,
+                                32L << 20,
+                                8L << 20,
+                                Duration.ofDays(1),
+                                Duration.ofDays(1)),
                         new BackupConfig(null, null, Duration.ofMinutes(1), Duration.ofDays(7), Duration.ofHours(1)),
                         null,
                         null,

@@ -46,7 +46,8 @@ final class Images {
                 Layout.INITIAL,
                 QuotaSet.EMPTY,
                 BackupState.NONE,
-                ClusterImage.EMPTY.links());
+                ClusterImage.EMPTY.links(),
+                0);
     }
 
     static ClusterImage placed(ClusterImage image, Map<Integer, List<Integer>> changed) {

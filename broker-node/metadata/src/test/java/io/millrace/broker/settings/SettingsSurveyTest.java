@@ -48,7 +48,7 @@ class SettingsSurveyTest implements PeerTransport {
             () -> isCurrent,
             settings);
 
-    private static BrokerConfig config(String... pairs) {
+    static BrokerConfig config(String... pairs) {
         ConfigLoader loader =
                 new ConfigLoader(2, 1 << 30).set("data-directory=data").set("cluster.seeds=a:1,b:1,c:1");
         Stream.of(pairs).forEach(loader::set);
@@ -109,7 +109,9 @@ class SettingsSurveyTest implements PeerTransport {
                                         "backup.retention",
                                         "30d",
                                         "amqp.keep-done-time",
-                                        "1s"),
+                                        "1s",
+                                        "storage.recovery-pause",
+                                        "3d"),
                         3,
                                 Map.of(
                                         "defaults.retention-bytes",
@@ -126,7 +128,8 @@ class SettingsSurveyTest implements PeerTransport {
                         Duration.ofDays(30),
                         Duration.ofDays(9),
                         Duration.ofDays(1),
-                        1 << 30));
+                        1 << 30,
+                        Duration.ofDays(3)));
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.millrace.broker.queue.admin.FinishedMessages;
 import io.millrace.broker.queue.admin.QueueAdmin;
 import io.millrace.broker.queue.admin.ShareRetention;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -45,6 +46,7 @@ public final class BackgroundWork {
                 new ShareRetention(core.partitions(), core.queues().admin().nanos());
         host.newTasks("share retention").every("share-retention", RECONCILE_EVERY, retention::run);
         warnOfMissingListeners(host.view(), tasks);
+        warnOfDeletionPause(host, tasks);
         checkOpenFiles(host.connectionBudget(), tasks);
     }
 
@@ -92,6 +94,21 @@ public final class BackgroundWork {
         host.changes().onDeath(new DeadLetterTrigger(letters::isCopied, copy, thread)::died);
         host.newTasks("dead letter tasks")
                 .every(DeadLetters.TASK, DEAD_LETTERS_EVERY, () -> letters.copy(timeoutNanos));
+    }
+
+    private static void warnOfDeletionPause(Host host, PeriodicTasks tasks) {
+        NewProblems problems = new NewProblems();
+        tasks.every(
+                "deletion-pause",
+                RECONCILE_EVERY,
+                () -> problems.of(host.deletionPause().end(host.view().image()).stream()
+                                .map(Instant::toString)
+                                .toList())
+                        .forEach(end -> LOG.warn(
+                                "Retention, compaction and x-expires delete nothing until {}, because the recovered metadata may"
+                                        + " lack changes. Check these settings, and watch the free disk space. To end the pause"
+                                        + " earlier, restart all brokers with storage.recovery-pause=0s",
+                                end)));
     }
 
     private static void checkOpenFiles(ConnectionBudget budget, PeriodicTasks tasks) {

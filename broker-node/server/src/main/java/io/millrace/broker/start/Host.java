@@ -27,6 +27,7 @@ import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.periodic.TaskScheduler;
 import io.millrace.broker.process.Environment;
 import io.millrace.broker.settings.ClusterSettings;
+import io.millrace.broker.settings.DeletionPause;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -200,6 +201,10 @@ public record Host(
     /** Returns an empty group of periodic tasks, which stops before the parts that were started earlier. */
     PeriodicTasks newTasks(String name) {
         return parts.add(name, scheduler.newTasks());
+    }
+
+    DeletionPause deletionPause() {
+        return new DeletionPause(clusterSettings, environment.time());
     }
 
     int brokerId() {

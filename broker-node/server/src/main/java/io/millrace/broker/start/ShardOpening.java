@@ -20,11 +20,13 @@ import io.millrace.replication.ShardConfig;
 import io.millrace.replication.ShardListener;
 import io.millrace.replication.extent.BlockSource;
 import io.millrace.replication.ratis.RatisConfig;
+import io.millrace.replication.state.Retention;
 import io.millrace.storage.index.IndexConfig;
 import io.millrace.storage.index.IndexMemory;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.SortedSet;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -120,10 +122,17 @@ final class ShardOpening {
                 environment.nanos(),
                 CoreParts.METADATA_TIMEOUT,
                 environment.failStop(),
-                id -> host.topicConfigs().retention(host.view().image().topic(id)),
+                this::retention,
                 blocks,
                 this::listener,
                 host.opening());
+    }
+
+    private Retention retention(UUID topic) {
+        ClusterImage image = host.view().image();
+        return host.deletionPause().appliesTo(image)
+                ? Retention.FOREVER
+                : host.topicConfigs().retention(image.topic(topic));
     }
 
     /** Starts to sample the CPU usage. The result returns whether the CPUs are busy, at the cost of a volatile read. */

@@ -57,7 +57,9 @@ public final class StorageMaintenance {
                 "compactions",
                 new Compactions(
                                 host.view()::image,
-                                role::isCurrent,
+                                () -> role.isCurrent()
+                                        && !host.deletionPause()
+                                                .appliesTo(host.view().image()),
                                 shards::shard,
                                 storage.rewriteRate(),
                                 time,

@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param access empty until the cluster has formats 2
  * @param namespaces only the default one, without stored exchanges, until the cluster has formats 2
  * @param links by name
+ * @param recoveredMillis when the metadata last continued from a survivor, which may lack changes; 0: never
  */
 public record ClusterImage(
         @Nullable UUID clusterId,
@@ -56,7 +57,8 @@ public record ClusterImage(
         Layout layout,
         QuotaSet quotas,
         BackupState backups,
-        SortedMap<String, LinkEntry> links) {
+        SortedMap<String, LinkEntry> links,
+        long recoveredMillis) {
     public static final int SLOTS = Slots.COUNT;
 
     public static final ClusterImage EMPTY = new ClusterImage(
@@ -73,7 +75,8 @@ public record ClusterImage(
             Layout.INITIAL,
             QuotaSet.EMPTY,
             BackupState.NONE,
-            new TreeMap<>());
+            new TreeMap<>(),
+            0);
 
     /** The outcome of a change. */
     public sealed interface Outcome {
@@ -332,6 +335,7 @@ public record ClusterImage(
         return next().version(0)
                 .brokers(EMPTY.brokers)
                 .backups(backups.withoutProgress())
+                .recoveredMillis(0)
                 .build();
     }
 
@@ -356,6 +360,7 @@ public record ClusterImage(
         private QuotaSet quotas = ClusterImage.this.quotas;
         private BackupState backups = ClusterImage.this.backups;
         private SortedMap<String, LinkEntry> links = ClusterImage.this.links;
+        private long recoveredMillis = ClusterImage.this.recoveredMillis;
 
         Builder clusterId(UUID value) {
             clusterId = value;
@@ -427,6 +432,11 @@ public record ClusterImage(
             return this;
         }
 
+        Builder recoveredMillis(long value) {
+            recoveredMillis = value;
+            return this;
+        }
+
         public ClusterImage build() {
             return new ClusterImage(
                     clusterId,
@@ -442,7 +452,8 @@ public record ClusterImage(
                     layout,
                     quotas,
                     backups,
-                    links);
+                    links,
+                    recoveredMillis);
         }
     }
 

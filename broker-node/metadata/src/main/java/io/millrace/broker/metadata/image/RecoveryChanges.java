@@ -58,4 +58,9 @@ public final class RecoveryChanges {
                 .backups(image.backups().rolledBack(BACKUP_GAP, token))
                 .build();
     }
+
+    /** Returns the same version with the time of its recovery, from which on deletions are paused. */
+    public static ClusterImage recoveredAt(ClusterImage image, long millis) {
+        return image.next().version(image.version()).recoveredMillis(millis).build();
+    }
 }

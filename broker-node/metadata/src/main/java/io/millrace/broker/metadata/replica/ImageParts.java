@@ -189,6 +189,7 @@ public final class ImageParts {
                                 .flatMap(part -> part.getQuotasList().stream())
                                 .toList())),
                 BackupCodec.state(cluster.getBackups()),
-                MirrorCodec.links(cluster.getLinksList()));
+                MirrorCodec.links(cluster.getLinksList()),
+                cluster.getRecoveredMillis());
     }
 }

@@ -48,7 +48,8 @@ public final class MetadataCodec {
         ClusterRow.Builder row = ClusterRow.newBuilder()
                 .setFormat(1)
                 .setVersion(image.version())
-                .setNextProducerId(image.nextProducerId());
+                .setNextProducerId(image.nextProducerId())
+                .setRecoveredMillis(image.recoveredMillis());
         if (image.formats() != Formats.FIRST) { // otherwise the field would be unknown to a broker of the first formats
             row.setFormats(image.formats());
         }

@@ -86,7 +86,8 @@ public final class MetadataRows {
                     LayoutCodec.layout(row.getLayout(), reassignments),
                     QuotaCodec.read(values(rows, QuotaCodec.ROW)),
                     BackupCodec.state(row.getBackups()),
-                    MirrorCodec.links(row.getLinksList()));
+                    MirrorCodec.links(row.getLinksList()),
+                    row.getRecoveredMillis());
         } catch (InvalidProtocolBufferException e) {
             throw MetadataCodec.damaged("a row", e);
         }
