@@ -10,6 +10,7 @@ import static io.millrace.broker.tiered.RestoreClusterTest.awaitActive;
 import static io.millrace.broker.tiered.RestoreClusterTest.restore;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.UnknownFieldSet;
@@ -390,6 +391,16 @@ class RestoreTopicTest {
         restore(backups, Restore.topic("orders", "orders").from(source));
         client.admin().eraseKey("orders", CUSTOMER, progress -> {});
         assertRefused(() -> backups.plan(lost), ErrorCode.INVALID_REQUEST, "--with-erased-records");
+    }
+
+    @Test
+    void aRefusedErasureDoesNotCount() {
+        Restore before = Restore.topic("orders", "copy").at(backUpWithCustomer());
+        TopicPartition partition = new TopicPartition("orders", 0);
+
+        assertRefused(() -> client.admin().eraseRecord(partition, 1_000_000, progress -> {}), ErrorCode.OFFSET_OUT_OF_RANGE, "out of range");
+
+        assertThatCode(() -> backups.plan(before)).doesNotThrowAnyException();
     }
 
     @Test

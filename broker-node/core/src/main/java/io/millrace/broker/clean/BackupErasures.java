@@ -35,7 +35,7 @@ public final class BackupErasures {
     }
 
     /**
-     * Records a running erasure, unless it is recorded for the last backup that began. To be called before and after each
+     * Records a running erasure, unless it is recorded for the last backup that began. To be called around each
      * step, so that restores and cleanups also know of an erasure that is interrupted.
      */
     void erasing(Topic topic) {

@@ -213,13 +213,24 @@ public record Erasures(
                 .build();
     }
 
-    /** A step that fails may have erased records too, and a backup may have begun during it. */
+    /**
+     * A step that fails may have erased records too, and a backup may have begun during it. But a mistyped offset erases
+     * nothing, and must not count against restore points. So only an erasure by key is recorded in advance.
+     */
     private EraseStepResponse step(Topic topic, int number, EraseStepRequest.Builder request) {
-        backups.erasing(topic);
+        if (request.getHasKey()) {
+            backups.erasing(topic);
+        }
+        boolean isRefused = false;
         try {
             return callLeader(new PartitionId(topic.id(), number), request);
+        } catch (FaultException e) {
+            isRefused = e.fault().code() == ErrorCode.OFFSET_OUT_OF_RANGE;
+            throw e;
         } finally {
-            backups.erasing(topic);
+            if (!isRefused) {
+                backups.erasing(topic);
+            }
         }
     }
 
