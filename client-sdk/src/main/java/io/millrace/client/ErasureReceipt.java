@@ -34,10 +34,17 @@ public record ErasureReceipt(
      *
      * @param until when garbage collection is expected to have deleted them; null if unknown
      * @param keptBy descriptions of the locks and other repositories that may keep them for longer
+     * @param keptByBucket descriptions of the bucket's settings that may do so, including those that could not be checked
      */
-    public record Backups(@Nullable Instant until, List<String> keptBy) {
+    public record Backups(@Nullable Instant until, List<String> keptBy, List<String> keptByBucket) {
         public Backups {
             keptBy = List.copyOf(keptBy);
+            keptByBucket = List.copyOf(keptByBucket);
+        }
+
+        /** Describes copies that no setting of the bucket keeps. */
+        public Backups(@Nullable Instant until, List<String> keptBy) {
+            this(until, keptBy, List.of());
         }
     }
 

@@ -36,6 +36,6 @@ final class ErasureWire {
 
     private static ErasureReceipt.Backups backups(ErasedBackups wire) {
         return new ErasureReceipt.Backups(
-                wire.getUntilMillis() == 0 ? null : Instant.ofEpochMilli(wire.getUntilMillis()), wire.getKeptByList());
+                wire.getUntilMillis() == 0 ? null : Instant.ofEpochMilli(wire.getUntilMillis()), wire.getKeptByList(), wire.getKeptByBucketList());
     }
 }

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -199,7 +200,7 @@ final class TopicEraseCommand extends ListingCommand {
                 print("backups contain the records until about " + until.truncatedTo(ChronoUnit.SECONDS)
                         + "; an administrator can delete them now with 'millrace backup prune'");
             }
-            backups.keptBy().forEach(keeper -> print("COPIES MAY REMAIN because of " + keeper));
+            Stream.concat(backups.keptBy().stream(), backups.keptByBucket().stream()).forEach(keeper -> print("COPIES MAY REMAIN because of " + keeper));
         }
         receipt.links()
                 .forEach(link -> print("link " + link + " has read the topic; erase the records in its cluster too"));

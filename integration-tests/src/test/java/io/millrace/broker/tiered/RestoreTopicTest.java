@@ -352,7 +352,8 @@ class RestoreTopicTest {
         var copies = Objects.requireNonNull(
                 client.admin().eraseKey("orders", CUSTOMER, progress -> {}).backups());
 
-        assertThat(copies.keptBy()).containsExactly("a lock");
+        assertThat(copies.keptByBucket()).containsExactly("a lock");
+        assertThat(copies.keptBy()).as("what changes the exit code of the command").isEmpty();
         assertThat(copies.until()).isAfter(before.plus(Duration.ofDays(37)));
     }
 

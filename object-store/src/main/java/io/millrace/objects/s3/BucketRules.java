@@ -121,6 +121,7 @@ final class BucketRules {
         if (lock != null) {
             keptBy.add("the Object Lock of bucket " + bucket + ", which keeps each object for " + period(lock));
         }
+        unchecked.forEach(failure -> keptBy.add("an unknown setting. " + failure));
         return new DeletedObjects(Duration.ofDays(hasVersions ? versionDays().orElse(0) : 0), keptBy);
     }
 

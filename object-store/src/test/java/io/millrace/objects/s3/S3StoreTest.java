@@ -329,6 +329,8 @@ class S3StoreTest extends ObjectStoreContract {
 
         scriptVersionsThatExpire(error(403, "AccessDenied"));
         assertThat(store.warnings()).singleElement().asString().contains("s3:GetBucketObjectLockConfiguration");
+        scriptVersionsThatExpire(error(403, "AccessDenied"));
+        assertThat(store.deletedObjects().keptBy()).singleElement().asString().contains("Cannot check the Object Lock");
 
         scriptVersionsThatExpire(error(404, "ObjectLockConfigurationNotFoundError"));
         assertThat(store.deletedObjects()).isEqualTo(new DeletedObjects(Duration.ofDays(30), List.of()));

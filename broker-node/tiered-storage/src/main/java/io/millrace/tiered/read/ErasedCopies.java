@@ -42,7 +42,6 @@ public record ErasedCopies(Repositories repositories, Supplier<Duration> retenti
                 }
             }
             deleted = repositories.store().deletedObjects();
-            keptBy.addAll(deleted.keptBy());
         } catch (ObjectStoreException e) {
             keptBy.add("the object store, which cannot be read: " + e.getMessage());
         }
@@ -54,6 +53,7 @@ public record ErasedCopies(Repositories repositories, Supplier<Duration> retenti
                         + cleanups
                         + deleted.keptFor().toMillis())
                 .addAllKeptBy(keptBy)
+.addAllKeptByBucket(deleted.keptBy())
                 .build();
     }
 }
