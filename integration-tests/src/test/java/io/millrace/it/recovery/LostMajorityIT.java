@@ -20,6 +20,8 @@ import io.millrace.client.Backups;
 import io.millrace.client.ClientConfig;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.Consumer;
+import io.millrace.client.GroupDescription;
+import io.millrace.client.GroupScope;
 import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.NewTopic;
@@ -29,6 +31,7 @@ import io.millrace.client.ProducerRecord;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.QueueWorker;
 import io.millrace.client.Schemas;
+import io.millrace.client.StartAt;
 import io.millrace.client.TopicPartition;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.StoredBookmarks;
@@ -210,6 +213,13 @@ final class LostMajorityIT {
             cluster.createTopic(NewTopic.of("table", 1).configuredBy(Map.of(CLEANUP, "compact")));
             var unusedUser = client.access().createUser("eve", null, List.of(), false);
             int dollars = register(client, "dollars");
+            try (Consumer member = client.newConsumer()) {
+                member.join("idle", StartAt.start(), "people");
+                await().atMost(PATIENCE).pollInSameThread().until(() -> {
+                    var unused = member.poll(Duration.ofMillis(100));
+                    return !member.assignment().isEmpty();
+                });
+            }
 
             // The survivor's metadata ends here, and its records a little later.
             Path metadata = snapshot(cluster, 0, "shards/0");
@@ -223,6 +233,7 @@ final class LostMajorityIT {
             }
             write(client, "orders", "early", 20);
             write(client, "people", "person", 2);
+            var unusedReset = client.groups().reset("idle", GroupScope.of("people", List.of(0)), StartAt.end());
             Path survivor = snapshot(cluster, 1, "");
             write(client, "orders", "lost", 5);
             int euros = register(client, "euros");
@@ -246,6 +257,9 @@ final class LostMajorityIT {
             assertThat(register(client, "dollars")).isEqualTo(dollars);
             assertThat(client.access().users()).extracting(Access.User::name).contains("eve");
             assertThat(read(client, "people")).hasSize(2);
+            assertThat(client.groups().describe("idle").partitions())
+                    .extracting(GroupDescription.Partition::lagRecords)
+                    .containsExactly(0L);
             assertRepetitionsAreNamed(cluster, plan, revoked);
             declareExpiringQueue(cluster);
             await().atMost(PATIENCE).during(Duration.ofSeconds(7)).untilAsserted(() -> {

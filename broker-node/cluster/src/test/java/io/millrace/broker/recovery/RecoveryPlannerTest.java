@@ -26,6 +26,7 @@ import io.millrace.internal.v1.SurvivorReport;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.queue.QueueChange;
@@ -36,6 +37,7 @@ import io.millrace.replication.state.recovery.ShardContents;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.FencedRow;
 import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.ReassignmentRow;
 import io.millrace.replication.state.row.ReassignmentRow.Phase;
 import io.millrace.replication.state.row.ShardRow;
@@ -415,6 +417,10 @@ final class RecoveryPlannerTest {
                             new ShardCommand.NewPartition(mirror, 0, 0, WriteMode.MIRROR, 1),
                             ShardRow.takeHandle(rows)));
             var unused = QueueCommands.apply(before.handle(), queue, new QueueChange.Attach(true), 0, END, 0, rows);
+            UUID caughtUp = new UUID(5, 5);
+            UUID behind = new UUID(6, 6);
+            PositionRow.create(rows, before.handle(), caughtUp, committed(END, MOVED_BASE));
+            PositionRow.create(rows, before.handle(), behind, committed(END - 1, MOVED_BASE));
 
             new OffsetGap(size, true)
                     .apply(rows, 7, 9, Set.of(MOVED, mirror), payload -> new Extent(1, 64, payload.remaining()));
@@ -423,7 +429,14 @@ final class RecoveryPlannerTest {
             assertThat(EpochRow.all(rows, before.handle())).containsExactly(new EpochStart(MOVED_BASE + 7, END));
             assertThat(QueueRows.countSettled(rows, before.handle(), queue, 0, END + size))
                     .isEqualTo(size);
+            assertThat(PositionRow.get(rows, before.handle(), caughtUp))
+                    .isEqualTo(committed(END + size, MOVED_BASE + 7));
+            assertThat(PositionRow.get(rows, before.handle(), behind)).isEqualTo(committed(END - 1, MOVED_BASE));
         }
+    }
+
+    private static Position committed(long offset, int leaderEpoch) {
+        return new Position(offset, 3, null, leaderEpoch, "metadata", 1, Position.Origin.COMMITTED);
     }
 
     @Test

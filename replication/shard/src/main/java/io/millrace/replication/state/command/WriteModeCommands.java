@@ -20,14 +20,10 @@ import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.ProducerRow;
 import io.millrace.storage.Rows;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.UUID;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** The command that decides who writes to a partition: clients, a link, or neither. */
@@ -86,9 +82,9 @@ final class WriteModeCommands {
             // The producers continue at the source, so their sequences here would be outdated after a promotion.
             var unused = ProducerRow.deleteSome(rows, handle, Integer.MAX_VALUE);
             MirrorRow.putProgress(rows, handle, MirrorProgress.NONE);
-            changePositions(rows, handle, known -> asMirrored(known, partition));
+            PositionRow.changeAll(rows, handle, known -> asMirrored(known, partition));
         } else if (partition.write().isMirror() && command.mode() != WriteMode.MIRROR && !isComplete) {
-            changePositions(rows, handle, WriteModeCommands::withoutMirroredMetadata);
+            PositionRow.changeAll(rows, handle, WriteModeCommands::withoutMirroredMetadata);
         }
         int base =
                 Objects.requireNonNull(command.epochBases().get(partition.id().number()));
@@ -118,17 +114,6 @@ final class WriteModeCommands {
                         known.changedAtMicros(),
                         known.origin(),
                         known.pending());
-    }
-
-    private static void changePositions(Rows rows, int handle, UnaryOperator<Position> change) {
-        Map<UUID, Position> changed = new LinkedHashMap<>();
-        PositionRow.forEach(rows, handle, (group, known) -> {
-            Position next = change.apply(known);
-            if (!next.equals(known)) {
-                changed.put(group, next);
-            }
-        });
-        changed.forEach((group, position) -> PositionRow.put(rows, handle, group, position));
     }
 
     private static void encode(SetWriteMode command, io.millrace.internal.v1.SetWriteMode.Builder out) {

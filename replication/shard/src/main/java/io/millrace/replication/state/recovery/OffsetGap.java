@@ -7,6 +7,7 @@ import io.millrace.replication.state.EntryContext;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;
 import io.millrace.replication.state.apply.Applier;
 import io.millrace.replication.state.mode.WriteMode;
@@ -14,6 +15,7 @@ import io.millrace.replication.state.queue.FirstLeases;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueRows;
 import io.millrace.replication.state.row.PartitionRow;
+import io.millrace.replication.state.row.PositionRow;
 import io.millrace.replication.state.row.ShardRow;
 import io.millrace.storage.Extent;
 import io.millrace.storage.Rows;
@@ -55,6 +57,7 @@ public record OffsetGap(int size, boolean writesRuns) {
             ByteBuffer batch = BatchFilter.gap(gap.from(), gap.to() - 1, epoch);
             parts.add(AppendPart.of(BatchHeader.read(batch, 0), partition.handle(), gap.from(), epoch));
             payload.put(batch);
+            PositionRow.changeAll(rows, partition.handle(), known -> passing(known, gap, epoch));
             // A queue would count the offsets as messages until it has read them.
             QueueChange skip =
                     new QueueChange.Lease(0, List.of(), List.of(gap), List.of(), FirstLeases.UNKNOWN, writesRuns);
@@ -69,5 +72,19 @@ public record OffsetGap(int size, boolean writesRuns) {
                 log.apply(payload.flip()),
                 Applier.Payload.NONE,
                 rows);
+    }
+
+    /** A group that has read everything would have the gap as its lag, and lose its offset when the gap expires. */
+    private static Position passing(Position known, QueueChange.Range gap, int epoch) {
+        return known.offset() != gap.from() || !known.pending().isEmpty()
+                ? known
+                : new Position(
+                        gap.to(),
+                        known.ownerEpoch(),
+                        known.owner(),
+                        epoch,
+                        known.metadata(),
+                        known.changedAtMicros(),
+                        known.origin());
     }
 }

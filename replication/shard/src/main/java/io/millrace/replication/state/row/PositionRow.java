@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +88,18 @@ public final class PositionRow {
             visitor.accept(RowBytes.uuid(ByteBuffer.wrap(key).position(5)), decode(value));
             return true;
         });
+    }
+
+    /** Applies a function to the positions of all groups on a partition, and writes those that it changes. */
+    public static void changeAll(Rows rows, int partition, UnaryOperator<Position> change) {
+        Map<UUID, Position> changed = new LinkedHashMap<>();
+        forEach(rows, partition, (group, known) -> {
+            Position next = change.apply(known);
+            if (!next.equals(known)) {
+                changed.put(group, next);
+            }
+        });
+        changed.forEach((group, position) -> put(rows, partition, group, position));
     }
 
     /** Returns the partitions, by handle, on which a group has a position. */
