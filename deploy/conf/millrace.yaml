@@ -202,10 +202,9 @@ data-directory: /var/lib/millrace
 # returned even if it exceeds the limit.
 #limits.max-response-bytes: 4MiB
 
-# Maximum total size of the requests and responses that the broker holds in memory. At the limit, the broker
-# applies backpressure to clients. The memory limits for incomplete requests, parsed requests, queues and
-# group members are derived from it. auto means the smaller of heap / 5 and (heap - 160MiB) / 3, but at least
-# 16MiB.
+# Base size of the broker's memory pools for requests and responses, which together may hold 4.5 times as
+# much. A full pool applies backpressure to clients. The memory limits for queues and group members are also
+# derived from it. auto means the smaller of heap / 5 and (heap - 160MiB) / 3, but at least 16MiB.
 #limits.bytes-in-flight: auto
 
 # Maximum number of concurrent gRPC calls (streams) per connection.
