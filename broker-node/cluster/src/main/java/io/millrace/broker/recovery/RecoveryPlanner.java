@@ -9,6 +9,7 @@ import io.millrace.broker.metadata.image.RecoveryChanges;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.scale.ShardChanges;
 import io.millrace.internal.v1.RecoveryInput;
 import io.millrace.internal.v1.SurvivingReplica;
@@ -211,10 +212,7 @@ final class RecoveryPlanner {
 
     /** Returns the shard of a partition; -1 if the metadata lacks the partition. */
     private int owner(PartitionId partition) {
-        Topic topic = image.topic(partition.topic());
-        return topic == null || partition.number() >= topic.partitions().size()
-                ? -1
-                : topic.partitions().get(partition.number()).shard();
+        return Partitions.findShard(image, partition).orElse(-1);
     }
 
     private ShardAlignment alignment(int shard, SurvivingReplica state) {

@@ -275,12 +275,7 @@ final class LiveGroup {
     private Map<PartitionId, String> racks(ClusterImage image) {
         Map<PartitionId, String> racks = new HashMap<>();
         for (PartitionId partition : opened) {
-            Topic topic = image.topic(partition.topic());
-            if (topic != null) {
-                racks.put(
-                        partition,
-                        image.rackOf(topic.partitions().get(partition.number()).shard()));
-            }
+            Partitions.findShard(image, partition).ifPresent(shard -> racks.put(partition, image.rackOf(shard)));
         }
         return racks;
     }
@@ -294,10 +289,7 @@ final class LiveGroup {
         ClusterImage image = partitions.image();
         Set<Integer> shards = new HashSet<>();
         for (PartitionId partition : opened) {
-            Topic topic = image.topic(partition.topic());
-            if (topic != null) {
-                shards.add(topic.partitions().get(partition.number()).shard());
-            }
+            Partitions.findShard(image, partition).ifPresent(shards::add);
         }
         positions.lags(group.id(), image, shards, lags -> thread.run(() -> on(new GroupEvent.Measured(lags))));
         thread.after(MEASURE_NANOS, this::measure);

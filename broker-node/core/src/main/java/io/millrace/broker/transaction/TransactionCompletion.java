@@ -2,7 +2,6 @@ package io.millrace.broker.transaction;
 
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Route;
 import io.millrace.broker.name.QualifiedName;
@@ -10,7 +9,6 @@ import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.replication.read.TransactionReads;
 import io.millrace.replication.shard.Shard;
-import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.transaction.MarkerPlan;
 import io.millrace.replication.state.transaction.Transaction;
 import io.millrace.replication.state.transaction.TransactionCommand.CompleteTransaction;
@@ -20,7 +18,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -96,7 +93,8 @@ final class TransactionCompletion {
             return CompletableFuture.completedFuture(null); // another attempt has completed it
         }
         ClusterImage image = partitions.image();
-        MarkerPlan plan = MarkerPlan.of(prepared, now.participants(), image.version(), id -> shardOf(image, id));
+        MarkerPlan plan =
+                MarkerPlan.of(prepared, now.participants(), image.version(), id -> Partitions.findShard(image, id));
         List<CompletableFuture<MarkersWritten>> writes = new ArrayList<>();
         plan.commands()
                 .forEach((shard, commands) ->
@@ -109,12 +107,5 @@ final class TransactionCompletion {
                                 ErrorCode.TOPIC_NOT_READY, "", "A partition is being created, deleted or moved.");
                     }
                 });
-    }
-
-    private static OptionalInt shardOf(ClusterImage image, PartitionId id) {
-        Topic topic = image.topic(id.topic());
-        return topic == null || id.number() >= topic.partitions().size()
-                ? OptionalInt.empty()
-                : OptionalInt.of(Partitions.shardOf(topic, id.number()));
     }
 }

@@ -201,13 +201,14 @@ public record GroupWire(Partitions partitions, RandomGenerator random) {
         Topic topic = image.topic(partition.topic());
         if (topic != null) {
             out.setTopic(topic.name());
-            int shard = topic.partitions().get(partition.number()).shard();
+        }
+        Partitions.findShard(image, partition).ifPresent(shard -> {
             BrokerEntry leader = image.brokers().get(partitions.leader(shard).broker());
             BrokerEntry.Listener client = leader == null ? null : leader.client();
             if (client != null) {
                 out.setLeader(Endpoint.newBuilder().setHost(client.host()).setPort(client.port()));
             }
-        }
+        });
         return out.build();
     }
 

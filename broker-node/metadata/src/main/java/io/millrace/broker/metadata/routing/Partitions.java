@@ -21,6 +21,7 @@ import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -208,6 +209,17 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
                             + (topic.partitions().size() - 1) + ".");
         }
         return topic.partitions().get(number).shard();
+    }
+
+    /**
+     * Returns the shard of a partition that another shard has named, if the image has that partition. After a start, the
+     * image can be older than the shards, and lack a topic or its added partitions.
+     */
+    public static OptionalInt findShard(ClusterImage image, PartitionId id) {
+        Topic topic = image.topic(id.topic());
+        return topic == null || id.number() >= topic.partitions().size()
+                ? OptionalInt.empty()
+                : OptionalInt.of(shardOf(topic, id.number()));
     }
 
     /** Returns the id of an existing partition. */
