@@ -125,6 +125,23 @@ final class SecuredClusterTest {
         }
     }
 
+    /** After a crash, a broker's metadata can lack all users until it reaches a majority. */
+    @Test
+    void onlyABrokerWithAMajoritySaysThatNoUsersExist() throws Exception {
+        TestCertificates certificates = new TestCertificates();
+        for (int id = 1; id <= 3; id++) {
+            certificates.broker(directory.resolve("broker-" + id + "/tls"), id);
+        }
+        try (TestCluster cluster = TestCluster.start(directory, 3, "security=on")) {
+            assertThat(cluster.broker(1).broker.firstLogin()).contains("No users exist yet");
+            cluster.stopAll();
+
+            cluster.adopt(cluster.startLater(1).get(90, TimeUnit.SECONDS));
+
+            assertThat(cluster.broker(1).broker.firstLogin()).isNull();
+        }
+    }
+
     /** Consumers and workers end at UNAUTHENTICATED, so a broker must not say it before it has the newest tokens. */
     @Test
     void aStartingBrokerLetsAnUnknownLoginRetry() throws Exception {

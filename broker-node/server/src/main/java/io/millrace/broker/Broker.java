@@ -90,7 +90,8 @@ public final class Broker implements RunningBroker {
         active.serving();
         declared.apply(host, role, active, core.core().logins(), listeners.definitions());
         parts.onStop("readiness", host.readiness()::stopping);
-        firstLogin = listeners.firstLogin(host);
+        // Until the broker is registered, its metadata may lack the users.
+        firstLogin = active.isRegistered() ? listeners.firstLogin(host) : null;
         new OpenWarning(config, host.tls().level(), host.tls().isOn(), listeners.ports()).start(core.tasks());
         LOG.info(
                 "Started broker {} of cluster {} on {}:{} (http {}), shards {}, data directory {}",

@@ -134,7 +134,8 @@ record ClusterInspector(
         if (image.clusterId() == null) {
             problems.add(HealthProblem.ofCluster(
                     ProblemCode.CLUSTER_NOT_FORMED,
-                    "The cluster is not formed yet: it is waiting for all seeds to respond."));
+                    "This broker has not read the metadata yet, because it waits for a majority of the metadata replicas."
+                            + " This does not mean that the cluster is empty."));
         }
         Set<Integer> expected = new TreeSet<>();
         image.shards().values().forEach(shard -> expected.addAll(shard.replicas()));
