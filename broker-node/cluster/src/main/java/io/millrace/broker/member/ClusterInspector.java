@@ -134,8 +134,8 @@ record ClusterInspector(
         if (image.clusterId() == null) {
             problems.add(HealthProblem.ofCluster(
                     ProblemCode.CLUSTER_NOT_FORMED,
-                    "This broker has not read the metadata yet, because it waits for a majority of the metadata replicas."
-                            + " This does not mean that the cluster is empty."));
+                    "This broker has not read the metadata yet. A new cluster waits for all its seeds to respond."
+                            + " An existing one waits for a majority of the metadata replicas."));
         }
         Set<Integer> expected = new TreeSet<>();
         image.shards().values().forEach(shard -> expected.addAll(shard.replicas()));
