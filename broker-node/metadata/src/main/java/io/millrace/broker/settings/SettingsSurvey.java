@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
  * it stays so. In case a restart went unnoticed, the brokers are also queried in turn, at a rate that does not depend on
  * their number.
  *
- * <p>A broker that is silent for a minute no longer counts. That time is counted in ticks, and only while this broker
- * follows the metadata's leader. So a broker that was frozen or cut off does not discard the values of all others.
+ * <p>A broker that is unreachable for a minute no longer counts. That time is counted in ticks, and only while this broker
+ * follows the metadata's leader. So a broker that was frozen or cut off does not discard the values of all others. A
+ * reachable broker counts even if it fails the query, because it still replicates the deletions of this one.
  */
 public final class SettingsSurvey {
     /** The interval in which {@link #tick} is called. */
@@ -99,11 +100,11 @@ public final class SettingsSurvey {
                     .forEach((id, result) ->
                             Objects.requireNonNull(others.get(id)).answered(result));
         }
-        for (Other other : others.values()) {
-            if (knowsMembers && !other.isConfirmed && ++other.silentTicks >= SILENT_TICKS) {
+        others.forEach((id, other) -> {
+            if (knowsMembers && !router.isReachable(id) && ++other.silentTicks >= SILENT_TICKS) {
                 other.values = null;
             }
-        }
+        });
         publish(knowsMembers && others.values().stream().noneMatch(Other::isAwaited));
     }
 

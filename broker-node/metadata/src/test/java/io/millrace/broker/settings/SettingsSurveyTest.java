@@ -149,7 +149,7 @@ class SettingsSurveyTest implements PeerTransport {
     @Test
     void nothingExpiresUntilEveryBrokerHasAnsweredOrTimedOut() {
         configs.put(2, config(SHORT));
-        failures.put(3, ErrorCode.SHARD_UNAVAILABLE);
+        unreachable.add(3);
         tick(SettingsSurvey.SILENT_TICKS - 1);
         assertThat(settings.forDeletion()).isEqualTo(RetentionSettings.UNLIMITED);
         assertThat(settings.retention().topics().millis()).isEqualTo(1_000);
@@ -184,6 +184,16 @@ class SettingsSurveyTest implements PeerTransport {
         tick(10 * SettingsSurvey.SILENT_TICKS);
         isCurrent = true;
         tick(1);
+        assertThat(retentionMillis()).isEqualTo(Retention.UNLIMITED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void runningBrokersThatFailTheQueryStillCount(int ticksWithAnswers) {
+        tick(ticksWithAnswers);
+        failures.put(2, ErrorCode.SHARD_UNAVAILABLE);
+        failures.put(3, ErrorCode.SHARD_UNAVAILABLE);
+        tick(10 * SettingsSurvey.SILENT_TICKS);
         assertThat(retentionMillis()).isEqualTo(Retention.UNLIMITED);
     }
 
