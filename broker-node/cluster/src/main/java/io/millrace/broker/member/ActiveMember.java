@@ -209,7 +209,8 @@ public final class ActiveMember implements AutoCloseable {
                         hasNewLeader.or(reports::isLed),
                         reports::isLeaderless,
                         isConnected,
-                        membership.silentBrokers()::isSilent));
+                        membership.silentBrokers()::isSilent,
+                        reports::isFollowed));
         calls.isolated(isolation.declinesLeadership());
     }
 

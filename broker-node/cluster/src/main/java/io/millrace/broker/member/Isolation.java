@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides from periodic samples whether a network failure separates this broker from leaders. A shard is
- * <em>unreachable</em> if no leader of it responds while one of its replicas is silent. It is not if no other
- * broker would serve it either: if a majority of its replicas reports no leader, or if it has lost its majority while this
- * broker reaches another shard.
+ * <em>unreachable</em> if no leader of it responds while one of its replicas is silent, or leads without a
+ * connection to this broker. It is not if no other broker would serve it either: if a majority of its replicas reports no
+ * leader, or if it has lost its majority while this broker reaches another shard.
  *
  * <p>A broker that has lost the leader of the metadata, for whatever reason, misses changes, including revocations. It
  * therefore <em>withdraws</em> if others follow that leader. If none does, nothing can change, and all keep serving. Thread
@@ -38,7 +38,7 @@ final class Isolation {
     /** After this time without current metadata the broker withdraws. An election ends well before. */
     static final Duration METADATA_PATIENCE = Duration.ofSeconds(5);
 
-    /** The silent broker may be lost for good, which must not disturb the balance of leaders forever. */
+    /** The other broker may be lost for good, which must not disturb the balance of leaders forever. */
     static final Duration MAX_DECLINE = Duration.ofMinutes(10);
 
     /**
@@ -49,6 +49,7 @@ final class Isolation {
      * @param isLeaderless as {@link LeaderReports#isLeaderless}
      * @param isConnected whether a broker is this one, or has a stream to it
      * @param isSilent whether a broker has stopped responding without closing its connections
+     * @param isFollowed as {@link LeaderReports#isFollowed}
      */
     record Sample(
             Collection<ShardEntry> shards,
@@ -57,9 +58,20 @@ final class Isolation {
             IntPredicate isLed,
             IntPredicate isLeaderless,
             IntPredicate isConnected,
-            IntPredicate isSilent) {
-        private boolean hasSilentReplica(ShardEntry shard) {
-            return shard.replicas().stream().anyMatch(isSilent::test);
+            IntPredicate isSilent,
+            IntPredicate isFollowed) {
+        /**
+         * A broker never becomes silent if the cut is older than this process. Then the replicas that follow it show the cut,
+         * but only a majority: a minority keeps naming a leader that has stopped.
+         */
+        private boolean hasReplicaBehindCut(ShardEntry shard) {
+            IntPredicate leadsUnconnected = isFollowed.and(isConnected.negate());
+            return shard.replicas().stream().anyMatch(isSilent::test)
+                    || (shard.replicas().stream().anyMatch(leadsUnconnected::test) && reachesMajority(shard));
+        }
+
+        private boolean reachesAll(ShardEntry shard) {
+            return shard.replicas().stream().allMatch(broker -> isConnected.test(broker) && !isSilent.test(broker));
         }
 
         private boolean reachesMajority(ShardEntry shard) {
@@ -83,7 +95,7 @@ final class Isolation {
                 .filter(shard -> shard.state() != ShardEntry.State.CREATING
                         && !sample.isLed().test(shard.id())
                         && !sample.isLeaderless().test(shard.id())
-                        && sample.hasSilentReplica(shard)
+                        && sample.hasReplicaBehindCut(shard)
                         && (reachesNoLeader || sample.reachesMajority(shard)))
                 .map(ShardEntry::id)
                 .collect(Collectors.toSet());
@@ -98,7 +110,7 @@ final class Isolation {
         if (sample.isCurrent()) {
             hasWithdrawn = false;
         }
-        if (hasLasted(leftNanos, MAX_DECLINE) || sample.shards().stream().noneMatch(sample::hasSilentReplica)) {
+        if (hasLasted(leftNanos, MAX_DECLINE) || sample.shards().stream().allMatch(sample::reachesAll)) {
             leftNanos = null;
         }
         Set<Integer> lasting = unreachableFor(LONG_PATIENCE);

@@ -22,6 +22,7 @@ final class LeaderReports {
     private final Map<Integer, ReplicaState> byShard = new ConcurrentHashMap<>();
     private volatile Map<Integer, ReplicaState> latest = Map.of();
     private volatile Set<Integer> leaderless = Set.of();
+    private volatile Set<Integer> followedBrokers = Set.of();
 
     /** Stores new reports, and forgets those of shards that no longer exist. */
     void update(Map<Integer, ReplicaState> reports, Set<Integer> shards) {
@@ -35,14 +36,15 @@ final class LeaderReports {
         return latest.containsKey(shard);
     }
 
-    /** Stores which of the queried shards have no leader according to the brokers that have responded. */
+    /** Stores which leaders the brokers that have responded follow, and which of the queried shards have none. */
     void queried(Collection<ShardEntry> shards, Map<Integer, BrokerStatus> statuses) {
-        Set<Integer> followed = statuses.values().stream()
+        List<ReplicaState> followers = statuses.values().stream()
                 .flatMap(status -> status.replicas().stream())
                 .filter(replica -> replica.leader() != Leadership.NO_LEADER
                         && replica.quarantined().isEmpty())
-                .map(ReplicaState::shard)
-                .collect(Collectors.toSet());
+                .toList();
+        followedBrokers = followers.stream().map(ReplicaState::leader).collect(Collectors.toUnmodifiableSet());
+        Set<Integer> followed = followers.stream().map(ReplicaState::shard).collect(Collectors.toSet());
         leaderless = shards.stream()
                 .filter(shard -> !followed.contains(shard.id())
                         && 2
@@ -57,6 +59,11 @@ final class LeaderReports {
     /** Whether a majority of the shard's brokers responded to the last query, and no replica knew a leader. */
     boolean isLeaderless(int shard) {
         return leaderless.contains(shard);
+    }
+
+    /** Whether a replica named this broker as its leader in the last query. */
+    boolean isFollowed(int broker) {
+        return followedBrokers.contains(broker);
     }
 
     /** Whether no leader of this term or a later one has responded yet. */

@@ -26,6 +26,7 @@ class IsolationTest {
     private Set<Integer> leaderless = Set.of();
     private Set<Integer> silent = Set.of();
     private Set<Integer> stopped = Set.of();
+    private Set<Integer> followed = Set.of();
 
     private Reach after(Duration time) {
         Isolation.Sample sample = new Isolation.Sample(
@@ -35,7 +36,8 @@ class IsolationTest {
                 led::contains,
                 leaderless::contains,
                 broker -> !silent.contains(broker) && !stopped.contains(broker),
-                silent::contains);
+                silent::contains,
+                followed::contains);
         isolation.observe(now, sample);
         now += time.toNanos();
         isolation.observe(now, sample);
@@ -96,6 +98,29 @@ class IsolationTest {
     }
 
     @Test
+    void aLeaderThatOthersFollowIsUnreachableAlthoughItNeverBecameSilent() {
+        stopped = Set.of(2);
+        led = Set.of(0, 2);
+        leadsAny = true;
+        assertThat(after(Isolation.LONG_PATIENCE)).isEqualTo(Reach.FULL);
+
+        followed = Set.of(2, 3);
+        assertThat(after(Isolation.LONG_PATIENCE)).isEqualTo(new Reach(false, Set.of(1), false));
+        assertThat(isolation.shouldLeave(false)).isTrue();
+
+        // Both ends of the cut have transferred their shards.
+        isolation.leadershipLeft();
+        followed = Set.of(3);
+        led = Set.of(0, 1, 2);
+        assertThat(after(Duration.ofMinutes(1))).isEqualTo(Reach.FULL);
+        assertThat(isolation.declinesLeadership()).isTrue();
+
+        stopped = Set.of();
+        var unused = after(Duration.ZERO);
+        assertThat(isolation.declinesLeadership()).isFalse();
+    }
+
+    @Test
     void aShardWithoutAMajorityIsNoReasonToLeave() {
         silent = Set.of(4, 5);
         led = Set.of(0, 1);
@@ -126,6 +151,7 @@ class IsolationTest {
     @Test
     void theSurvivorOfStoppedBrokersKeepsItsAmqpClients() {
         stopped = Set.of(2, 3, 4, 5);
+        followed = Set.of(2);
         led = Set.of();
 
         assertThat(after(Duration.ofMinutes(1))).isEqualTo(new Reach(true, Set.of(), false));

@@ -84,6 +84,15 @@ class LeaderReportsTest {
     }
 
     @Test
+    void aBrokerIsFollowedWhileAnIntactReplicaNamesIt() {
+        reports.queried(List.of(), Map.of(2, LeaderStates.status(LeaderStates.follower(1, 3, ""))));
+        assertThat(List.of(2, 3)).map(reports::isFollowed).containsExactly(false, true);
+
+        reports.queried(List.of(), Map.of(2, LeaderStates.status(LeaderStates.follower(1, 3, "corrupt"))));
+        assertThat(reports.isFollowed(3)).isFalse();
+    }
+
+    @Test
     void aShortDisconnectionDoesNotMakeABrokerUnready() {
         report(1, 2, State.DISCONNECTED);
 

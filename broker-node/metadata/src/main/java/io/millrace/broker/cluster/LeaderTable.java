@@ -32,6 +32,10 @@ public final class LeaderTable {
     @GuardedBy("lock")
     private final Map<Integer, Leadership> own = new HashMap<>();
 
+    /** The newest term of each shard whose leader was ever known here. */
+    @GuardedBy("lock")
+    private final Map<Integer, Long> ledTerms = new HashMap<>();
+
     @GuardedBy("lock")
     private long version;
 
@@ -85,13 +89,13 @@ public final class LeaderTable {
 
     /**
      * Records the leader that a replica on another broker follows. Clients may reach a leader that this broker does not.
-     * Only a newer term counts, because that replica may not know yet that its leader is gone.
+     * A term counts only if its leader was never known here, because that replica may not know yet that its leader is gone.
      */
     public void followed(int shard, long term, int broker) {
         lock.lock();
         try {
-            Leader known = leaders.get(shard);
-            if (broker != UNKNOWN && known != null && term > known.term()) {
+            Leader known = leaders.getOrDefault(shard, new Leader(-1, UNKNOWN));
+            if (broker != UNKNOWN && term >= known.term() && term > ledTerms.getOrDefault(shard, -1L)) {
                 put(shard, new Leader(term, broker));
             }
         } finally {
@@ -116,6 +120,9 @@ public final class LeaderTable {
     @GuardedBy("lock")
     private void put(int shard, Leader leader) {
         Leader before = leaders.put(shard, leader);
+        if (leader.broker() != UNKNOWN) {
+            ledTerms.put(shard, leader.term());
+        }
         if (leader.broker() != UNKNOWN && (before == null || before.term() < leader.term())) {
             elections++;
         }

@@ -89,7 +89,21 @@ final class LeaderTableTest {
     }
 
     @Test
-    void theLeaderThatAnotherReplicaFollowsCountsOnlyInANewerTerm() {
+    void aBrokerThatStartsDuringACutLearnsTheLeaderOfItsOwnTerm() {
+        seen(4, false, null);
+
+        leaders.followed(5, 3, 2);
+        assertThat(leaders.broker(5)).isEqualTo(LeaderTable.UNKNOWN);
+
+        leaders.followed(5, 4, 3);
+        assertThat(leaders.leader(5)).isEqualTo(new Leader(4, 3));
+
+        leaders.followed(6, 1, 3);
+        assertThat(leaders.broker(6)).as("a shard without any report").isEqualTo(3);
+    }
+
+    @Test
+    void aLostLeaderDoesNotReturnThroughAReplicaThatStillFollowsIt() {
         leaders.announced(1, 4, 2);
         leaders.gone(2);
 
