@@ -11,6 +11,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.net.ConnectedClient;
 import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.ops.Reach;
 import io.millrace.broker.produce.AppendOrder;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -67,6 +68,7 @@ final class ClusterView implements Routes, ClusterHealth {
     Executor large = Runnable::run;
 
     Set<Integer> reachable;
+    Reach reach = Reach.FULL;
     ProducerIds producerIds;
 
     ClusterView(Core core, ApiTimes times) {
@@ -86,6 +88,7 @@ final class ClusterView implements Routes, ClusterHealth {
                 coreWith(Map.of(Partitions.class, partitions, ProducerIds.class, producerIds)),
                 new Elections(core.partitions(), System::nanoTime),
                 this,
+                () -> reach,
                 "kafka",
                 Runnable::run,
                 large,

@@ -17,6 +17,7 @@ import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.ops.Metrics;
+import io.millrace.broker.ops.Reach;
 import io.millrace.broker.peer.PeerClient;
 import io.millrace.broker.tls.BrokerTls;
 import io.millrace.kafka.batch.KafkaRecords;
@@ -225,6 +226,17 @@ class HandlersTest {
         view.reachable = Set.of(1);
         view.nextLeaders.put(ShardEntry.METADATA_SHARD, Routes.NO_LEADER);
 
+        assertListed(1, 2, 3);
+    }
+
+    @Test
+    void aCoordinatorBehindACutIsListed() throws Exception {
+        view.outdated = threeBrokers();
+        view.reachable = Set.of(1, 2);
+        view.nextLeaders.put(1, new LeaderTable.Leader(1, 3));
+        assertListed(1, 2);
+
+        view.reach = new Reach(false, Set.of(1), false);
         assertListed(1, 2, 3);
     }
 

@@ -85,6 +85,7 @@ public final class KafkaListener implements AutoCloseable {
                 core,
                 new Elections(core.partitions(), context.nanos()),
                 context.health(),
+                context.reach(),
                 LISTENER,
                 context.calls(),
                 bulkCalls,

@@ -14,6 +14,7 @@ import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.name.TopicName;
 import io.millrace.broker.ops.ClusterHealth;
+import io.millrace.broker.ops.Reach;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.kafka.api.call.Call;
@@ -34,6 +35,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +52,7 @@ public record KafkaCore(
         Core core,
         Elections elections,
         ClusterHealth health,
+        Supplier<Reach> reach,
         String listener,
         Executor calls,
         Executor bulkCalls,
@@ -77,6 +80,7 @@ public record KafkaCore(
                 core,
                 elections,
                 health,
+                reach,
                 otherListener,
                 calls,
                 bulkCalls,
@@ -114,8 +118,14 @@ public record KafkaCore(
         if (mayBeCutOff(reachable)) {
             return brokers();
         }
+        // librdkafka uses a transaction coordinator only if it is listed, and clients may reach one that this broker
+        // does not.
+        Set<Integer> behindCut =
+                reach.get().unreachableShards().stream().map(this::leader).collect(Collectors.toSet());
         return brokers().stream()
-                .filter(broker -> reachable.contains(broker.id()) || leaders.contains(broker.id()))
+                .filter(broker -> reachable.contains(broker.id())
+                        || leaders.contains(broker.id())
+                        || behindCut.contains(broker.id()))
                 .toList();
     }
 
