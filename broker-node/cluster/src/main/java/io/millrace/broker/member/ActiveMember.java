@@ -168,6 +168,9 @@ public final class ActiveMember implements AutoCloseable {
         Map<Integer, BrokerStatus> answers = inspector.replicas(
                 shards, shards.stream().flatMap(this::possibleLeaders).collect(Collectors.toSet()));
         reports.queried(Maps.filterKeys(view.image().shards(), shards::contains).values(), answers);
+        // Leadership may have moved behind a cut. The search misses that, because a former leader is still known.
+        answers.forEach((broker, status) ->
+                LeaderSearch.learnFollowed(membership.self().broker(), membership.leaders(), broker, status));
         return BrokerStatus.leaders(answers.values());
     }
 

@@ -95,11 +95,19 @@ record LeaderSearch(
         for (ReplicaState state : status.replicas()) {
             if (state.leading()) {
                 leaders.announced(state.shard(), state.term(), broker);
-            } else if (state.leader() != self && state.leader() != broker) {
+            }
+        }
+        learnFollowed(self, leaders, broker, status);
+        return status.whereabouts();
+    }
+
+    /** Records the third brokers that the replicas of another broker follow. */
+    static void learnFollowed(int self, LeaderTable leaders, int broker, BrokerStatus status) {
+        for (ReplicaState state : status.replicas()) {
+            if (broker != self && state.leader() != self && state.leader() != broker) {
                 leaders.followed(state.shard(), state.term(), state.leader());
             }
         }
-        return status.whereabouts();
     }
 
     private void reportIfStale(Fault fault) {
