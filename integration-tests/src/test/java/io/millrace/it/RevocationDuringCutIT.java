@@ -15,6 +15,7 @@ import io.millrace.client.MillraceException;
 import io.millrace.client.NewTopic;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
+import io.millrace.client.TopicPartition;
 import io.millrace.error.ErrorCode;
 import io.millrace.it.cluster.Credentials;
 import io.millrace.it.cluster.ForkedCluster;
@@ -76,6 +77,10 @@ class RevocationDuringCutIT {
                             .isInstanceOfSatisfying(
                                     MillraceException.class,
                                     e -> assertThat(e.code()).isIn(ErrorCode.NOT_AUTHORIZED, ErrorCode.UNKNOWN_TOPIC));
+                    assertThatExceptionOfType(MillraceException.class)
+                            .isThrownBy(() ->
+                                    client.admin().eraseRecord(new TopicPartition(TOPIC, partition), 0, progress -> {}))
+                            .withMessageContaining("cannot verify the credentials");
                 }
                 try (MillraceClient client = connect(cluster, cut, createUser(operator, "ann"))) {
                     assertThatExceptionOfType(MillraceException.class)

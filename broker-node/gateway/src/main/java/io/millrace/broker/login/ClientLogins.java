@@ -111,7 +111,7 @@ public final class ClientLogins {
 
     /** Checks a user's password, or a token of the user. */
     public CompletableFuture<Caller> login(String name, String password, @Nullable InetAddress address) {
-        if (isOutdated()) {
+        if (logins.isOutdated()) {
             return CompletableFuture.failedFuture(Logins.unverified());
         }
         String host = host(address);
@@ -143,7 +143,7 @@ public final class ClientLogins {
 
     /** Checks a token, which names its user: one of Millrace, or of an identity provider. */
     public CompletableFuture<Caller> login(String token, @Nullable InetAddress address) {
-        if (isOutdated()) {
+        if (logins.isOutdated()) {
             return CompletableFuture.failedFuture(Logins.unverified());
         }
         if (token.startsWith(TokenText.START)) {
@@ -160,7 +160,7 @@ public final class ClientLogins {
      * @throws FaultException UNAUTHENTICATED, or a fault that the client may retry
      */
     public Caller login(ClientCertificate certificate, @Nullable InetAddress address) {
-        if (isOutdated()) {
+        if (logins.isOutdated()) {
             throw Logins.unverified();
         }
         Caller caller = logins.certified(certificate, host(address));
@@ -213,7 +213,7 @@ public final class ClientLogins {
      */
     public CompletableFuture<Caller> prove(
             String name, ScramVerifier verifier, byte[] proof, String messages, @Nullable InetAddress address) {
-        if (isOutdated()) {
+        if (logins.isOutdated()) {
             return CompletableFuture.failedFuture(Logins.unverified());
         }
         String host = host(address);
@@ -241,10 +241,6 @@ public final class ClientLogins {
         return Logins.refusal(logins.metadataState(), wrong());
     }
 
-    private boolean isOutdated() {
-        return isRequired() && logins.metadataState() == MetadataState.OUTDATED;
-    }
-
     private static FaultException wrong() {
         return Faults.failed(
                 ErrorCode.UNAUTHENTICATED, "", "Authentication failed: invalid user name, password or token.");
@@ -252,7 +248,7 @@ public final class ClientLogins {
 
     /** Whether a login still counts. It ends with its token, with its user, and with a new password. */
     public boolean isValid(Caller caller) {
-        return caller.user().isEmpty() ? !isRequired() : logins.isValid(caller) && !isOutdated();
+        return caller.user().isEmpty() ? !isRequired() : logins.isValid(caller) && !logins.isOutdated();
     }
 
     /** Whether a login has ended before it expired. Its user must not log in again as if nothing had happened. */

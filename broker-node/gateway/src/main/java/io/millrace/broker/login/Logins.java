@@ -309,6 +309,20 @@ public final class Logins {
         return refusal(metadata.get(), invalid());
     }
 
+    /**
+     * Refuses a caller whose rights may have been revoked without this broker's knowledge. The token in the data directory
+     * does not depend on the metadata.
+     */
+    public void requireCurrent(Caller caller) {
+        if (isOutdated() && !caller.user().equals(Access.LOCAL_ADMINISTRATOR)) {
+            throw unverified();
+        }
+    }
+
+    boolean isOutdated() {
+        return isRequired() && metadata.get() == MetadataState.OUTDATED;
+    }
+
     MetadataState metadataState() {
         return metadata.get();
     }

@@ -137,6 +137,9 @@ public final class Callers implements ServerInterceptor {
                     && !method.equals(WHO_AM_I)) {
                 throw loginRequired();
             }
+            if (!CutOffCalls.includes(method)) {
+                logins.requireCurrent(caller);
+            }
             caller = inNamespace(caller, method, headers.get(Origin.NAMESPACE));
         } catch (FaultException e) {
             Fault fault = !hasCredentials.getAsBoolean() && e.fault().code() == ErrorCode.UNAUTHENTICATED
