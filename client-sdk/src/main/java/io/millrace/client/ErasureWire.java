@@ -36,6 +36,8 @@ final class ErasureWire {
 
     private static ErasureReceipt.Backups backups(ErasedBackups wire) {
         return new ErasureReceipt.Backups(
-                wire.getUntilMillis() == 0 ? null : Instant.ofEpochMilli(wire.getUntilMillis()), wire.getKeptByList(), wire.getKeptByBucketList());
+                wire.getUntilMillis() == 0 ? null : Instant.ofEpochMilli(wire.getUntilMillis()),
+                wire.getKeptByList(),
+                wire.getKeptByBucketList());
     }
 }

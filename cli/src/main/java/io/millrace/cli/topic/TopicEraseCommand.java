@@ -200,7 +200,8 @@ final class TopicEraseCommand extends ListingCommand {
                 print("backups contain the records until about " + until.truncatedTo(ChronoUnit.SECONDS)
                         + "; an administrator can delete them now with 'millrace backup prune'");
             }
-            Stream.concat(backups.keptBy().stream(), backups.keptByBucket().stream()).forEach(keeper -> print("COPIES MAY REMAIN because of " + keeper));
+            Stream.concat(backups.keptBy().stream(), backups.keptByBucket().stream())
+                    .forEach(keeper -> print("COPIES MAY REMAIN because of " + keeper));
         }
         receipt.links()
                 .forEach(link -> print("link " + link + " has read the topic; erase the records in its cluster too"));

@@ -353,7 +353,9 @@ class RestoreTopicTest {
                 client.admin().eraseKey("orders", CUSTOMER, progress -> {}).backups());
 
         assertThat(copies.keptByBucket()).containsExactly("a lock");
-        assertThat(copies.keptBy()).as("what changes the exit code of the command").isEmpty();
+        assertThat(copies.keptBy())
+                .as("what changes the exit code of the command")
+                .isEmpty();
         assertThat(copies.until()).isAfter(before.plus(Duration.ofDays(37)));
     }
 
@@ -399,7 +401,10 @@ class RestoreTopicTest {
         Restore before = Restore.topic("orders", "copy").at(backUpWithCustomer());
         TopicPartition partition = new TopicPartition("orders", 0);
 
-        assertRefused(() -> client.admin().eraseRecord(partition, 1_000_000, progress -> {}), ErrorCode.OFFSET_OUT_OF_RANGE, "out of range");
+        assertRefused(
+                () -> client.admin().eraseRecord(partition, 1_000_000, progress -> {}),
+                ErrorCode.OFFSET_OUT_OF_RANGE,
+                "out of range");
 
         assertThatCode(() -> backups.plan(before)).doesNotThrowAnyException();
     }

@@ -53,7 +53,7 @@ public record ErasedCopies(Repositories repositories, Supplier<Duration> retenti
                         + cleanups
                         + deleted.keptFor().toMillis())
                 .addAllKeptBy(keptBy)
-.addAllKeptByBucket(deleted.keptBy())
+                .addAllKeptByBucket(deleted.keptBy())
                 .build();
     }
 }
