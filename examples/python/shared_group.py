@@ -22,7 +22,7 @@ def commit(channel: grpc.Channel, request: group_pb2.CommitRequest) -> bool:
     """Retries the parts whose leader is changing, because the records of a failed commit are delivered again."""
     for attempt in itertools.count(1):
         results = group_pb2_grpc.PositionServiceStub(channel).Commit(request, timeout=30, metadata=FORWARD).results
-        failed = [(part, result.error) for part, result in zip(request.parts, results) if result.HasField("error")]
+        failed = [(part, result.error) for part, result in zip(request.parts, results, strict=True) if result.HasField("error")]
         if not failed:
             break
         for _, error in failed:
