@@ -57,7 +57,9 @@ class Load:
 
     def _sustained(self, turn: Turn, seconds: float) -> Figures:
         retention = round(max(MAX_LAG_MEGABYTES * 1.1e6, self.retained_bytes / PARTITIONS / turn.cluster.brokers))
-        settings = {"topic.retention.bytes": retention, "topic.segment.bytes": retention // 4}
+        settings = {"topic.retention.bytes": retention}
+        if turn.cluster.system == "kafka":  # Kafka deletes only whole segments. Millrace has no such setting.
+            settings["topic.segment.bytes"] = retention // 4
         figures = _with_writeback(self._on_topic(turn, "sustained", millis=round(seconds * 1000), megabytes=MAX_LAG_MEGABYTES, **settings))
         return figures | {"replicas_mb_per_s": figures["synced_mb_per_s"] * turn.cluster.brokers, "stored_gb": stored_bytes(turn.cluster.data) / 1e9}
 
