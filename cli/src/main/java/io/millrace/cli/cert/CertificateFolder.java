@@ -134,10 +134,8 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
         Path folder = root.resolve("users").resolve(name);
         Files.createDirectories(folder);
         AtomicFile.replaceSecret(folder.resolve("user.key"), Pem.text(identity.key()));
-        AtomicFile.replace(folder.resolve("user.pem"), text(identity.certificate()));
-        AtomicFile.replace(
-                folder.resolve(AUTHORITIES),
-                new String(Files.readAllBytes(root.resolve(AUTHORITIES)), StandardCharsets.UTF_8));
+        AtomicFile.replace(folder.resolve("user.pem"), Pem.text(identity.certificate()));
+        copyAuthorities(folder);
         return folder;
     }
 
@@ -187,9 +185,9 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
     private void write(Authority authority, List<X509Certificate> earlier)
             throws IOException, GeneralSecurityException {
         Files.createDirectories(root);
-        String all = text(authority.identity().certificate());
+        String all = Pem.text(authority.identity().certificate());
         for (X509Certificate each : earlier) {
-            all += text(each);
+            all += Pem.text(each);
         }
         AtomicFile.replace(root.resolve(AUTHORITIES), all);
         AtomicFile.replaceSecret(
@@ -200,14 +198,14 @@ record CertificateFolder(Path root, Instant now, Duration validity, SecureRandom
         Path folder = folder(broker);
         Files.createDirectories(folder);
         AtomicFile.replaceSecret(folder.resolve(KEY), Pem.text(identity.key()));
-        AtomicFile.replace(folder.resolve(CERTIFICATE), text(identity.certificate()));
+        AtomicFile.replace(folder.resolve(CERTIFICATE), Pem.text(identity.certificate()));
+        copyAuthorities(folder);
+    }
+
+    private void copyAuthorities(Path folder) throws IOException {
         AtomicFile.replace(
                 folder.resolve(AUTHORITIES),
                 new String(Files.readAllBytes(root.resolve(AUTHORITIES)), StandardCharsets.UTF_8));
-    }
-
-    private static String text(X509Certificate certificate) throws GeneralSecurityException {
-        return Pem.text(certificate);
     }
 
     /**

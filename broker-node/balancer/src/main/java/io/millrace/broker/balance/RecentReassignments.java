@@ -1,14 +1,15 @@
 package io.millrace.broker.balance;
 
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.layout.Reassignment;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -59,11 +60,9 @@ final class RecentReassignments {
 
     private static boolean wasCommitted(ClusterImage image, Reassignment.Request request) {
         return request.slots().stream().anyMatch(slot -> image.slots().get(slot) == request.target())
-                || request.partitions().stream().anyMatch(partition -> {
-                    Topic topic = image.topic(partition.topic());
-                    return topic != null
-                            && topic.partitions().get(partition.number()).shard() == request.target();
-                });
+                || request.partitions().stream()
+                        .anyMatch(partition ->
+                                Partitions.findShard(image, partition).equals(OptionalInt.of(request.target())));
     }
 
     /** Returns the shards that take part in a reassignment, or did a moment ago. */

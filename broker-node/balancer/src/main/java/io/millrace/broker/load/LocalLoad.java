@@ -23,6 +23,7 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -164,8 +165,7 @@ public final class LocalLoad {
             return topic != null
                     && topic.balance() == Balance.ON
                     && !topic.isPending()
-                    && id.number() < topic.partitions().size()
-                    && Partitions.shardOf(topic, id.number()) == shard.id();
+                    && Partitions.findShard(image, id).equals(OptionalInt.of(shard.id()));
         };
         return Colocation.groups(
                         image,

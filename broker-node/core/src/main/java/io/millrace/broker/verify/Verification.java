@@ -7,6 +7,7 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
+import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.ShardCommands;
 import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
@@ -148,8 +149,7 @@ public final class Verification {
         return topic == null
                 || topic.state() == Topic.State.DELETING
                 || now.layout().isReassigning(id)
-                || (id.number() < topic.partitions().size()
-                        && topic.partitions().get(id.number()).shard() != shard);
+                || Partitions.findShard(now, id).orElse(shard) != shard;
     }
 
     private ShardVerdict verdict(

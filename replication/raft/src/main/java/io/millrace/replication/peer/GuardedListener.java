@@ -66,7 +66,7 @@ final class GuardedListener implements PeerListener {
         try {
             listener.damaged(id);
         } catch (RuntimeException e) {
-            log.error("Failed to report the damage of payload {}", id, e);
+            log.error("Failed to report corrupt payload {}", id, e);
         }
     }
 

@@ -42,10 +42,13 @@ public record OffsetGap(int size, boolean writesRuns) {
      */
     public void apply(
             Rows rows, long term, long raftIndex, Set<PartitionId> partitions, Function<ByteBuffer, Extent> log) {
+        if (size == 0) {
+            return;
+        }
         List<Partition> skipping = PartitionRow.all(rows).stream()
                 .filter(one -> partitions.contains(one.id()) && one.write().mode() == WriteMode.WRITABLE)
                 .toList();
-        if (size == 0 || skipping.isEmpty()) {
+        if (skipping.isEmpty()) {
             return;
         }
         ByteBuffer payload = ByteBuffer.allocate(skipping.size() * BatchHeader.SIZE);
