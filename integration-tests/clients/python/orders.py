@@ -58,6 +58,7 @@ class Publisher:
 
     def publish(self, topic: str, records: list) -> None:
         request = self.request(topic, records)
+        deadline = time.monotonic() + 120  # An oversized request also fails with RESOURCE_EXHAUSTED.
         while True:
             try:
                 results = writing.Publish(request, timeout=30, metadata=FORWARD).results
@@ -67,7 +68,7 @@ class Publisher:
                 if not failed[0].retryable:
                     raise RuntimeError(failed[0].message)
             except grpc.RpcError as error:
-                if error.code() not in WORTH_A_RETRY:
+                if error.code() not in WORTH_A_RETRY or time.monotonic() > deadline:
                     raise
             time.sleep(0.2)
 

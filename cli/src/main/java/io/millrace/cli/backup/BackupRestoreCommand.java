@@ -96,7 +96,8 @@ final class BackupRestoreCommand extends RestorePointCommand {
         if (isForScripts()) {
             printValue(Map.of("plan", plan));
         } else {
-            print("the records were not read; to check them, run 'millrace backup verify'");
+            print("the records were not read; to check them, run 'millrace backup verify --from " + plan.repository()
+                    + " --at " + plan.restorePoint().time() + "'");
             print("dry run: nothing was changed");
         }
         if (plan.damagedRanges() > 0 && !skipsDamaged) {

@@ -80,7 +80,12 @@ class BackupCommandsTest {
             assertThat(run(cli, 5, "backup list ../data")).contains("no repository '../data'");
 
             String restore = "backup restore --topic orders --as old --at " + time;
-            assertThat(run(cli, 0, restore + " --dry-run")).contains("1 record (", "nothing was changed");
+            String plan = run(cli, 0, restore + " --dry-run");
+            assertThat(plan).contains("1 record (", "nothing was changed", "backup verify --from ");
+            String advised = plan.replaceFirst("(?s).*run 'millrace (backup verify .*?)'.*", "$1");
+            assertThat(run(cli, 0, advised))
+                    .as("verifies the restore point of the plan, not the newest")
+                    .contains("1 record (", "no damage");
             run(cli, 6, "topic describe old");
             assertThat(json(cli, restore).at("/result/state").asText()).isEqualTo("done");
             assertThat(cli.run("consume", "old").lines()).containsExactly("one");
