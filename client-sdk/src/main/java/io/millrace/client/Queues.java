@@ -215,7 +215,7 @@ public final class Queues {
                                 AlterQueueRequest.newBuilder().setQueue(queue).setSettings(settings(settings))));
     }
 
-    /** Changes a queue's configuration. The lease duration cannot be changed. */
+    /** Replaces all settings of a queue, so start from its current ones. The lease duration cannot be changed. */
     public QueueSummary alter(String queue, QueueSettings settings) {
         return summary(brokers.call(
                         Unary.of(getAlterQueueMethod()),
