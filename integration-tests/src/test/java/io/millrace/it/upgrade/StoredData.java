@@ -70,9 +70,10 @@ record StoredData(Map<String, Object> state) {
             producer.send(ProducerRecord.of("jobs", "later".getBytes(UTF_8)).deliveredAfter(Duration.ofDays(2)))
                     .join();
         }
-        // In earlier releases, a follower that lags behind rejects the offset.
+        // In earlier releases, a follower that lags behind rejects the offset, or finds no message at its log end.
         EVENTUALLY
-                .ignoreExceptionsInstanceOf(OffsetOutOfRangeException.class)
+                .ignoreExceptionsMatching(e -> e instanceof OffsetOutOfRangeException
+                        || String.valueOf(e.getMessage()).contains("There is no message at"))
                 .untilAsserted(() -> client.queues().postpone("jobs", 0, DELAYED_JOB, Duration.ofDays(1)));
         EVENTUALLY.until(() -> client.queues().returned("jobs", 100).size() == 1);
         return new StoredData(state(client));
