@@ -246,7 +246,8 @@ final class GrowthIT {
                 brokers.install(id, released());
                 brokers.join();
             }
-            cluster.createUser();
+            // Release 0.2 assumes formats 1 until it has loaded the metadata.
+            cluster.createUser(ErrorCode.UNSUPPORTED_VERSION);
             brokers.awaitHealthy();
             cluster.run("topic create load --partitions " + PARTITIONS);
             cluster.run("topic create other --beside load --partitions " + PARTITIONS);

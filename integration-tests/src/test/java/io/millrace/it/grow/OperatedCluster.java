@@ -85,14 +85,19 @@ final class OperatedCluster implements AutoCloseable {
                 login(ClientConfig.builder().bootstrap(brokers.bootstrap())).build());
     }
 
-    /** Creates the user of all clients, with the token that broker 1 writes for its first administrator. */
-    void createUser() {
+    /**
+     * Creates the user of all clients, with the token that broker 1 writes for its first administrator.
+     *
+     * @param whileForming further errors that the brokers may return until the cluster has formed
+     */
+    void createUser(ErrorCode... whileForming) {
         Awaitility.await("a user")
                 .atMost(Duration.ofMinutes(3))
                 .pollInterval(Duration.ofSeconds(1))
                 // A broker that starts writes a new admin.token.
-                .ignoreExceptionsMatching(
-                        Failures.retriableOr(ErrorCode.UNAUTHENTICATED).or(NoSuchFileException.class::isInstance))
+                .ignoreExceptionsMatching(Failures.retriableOr(ErrorCode.UNAUTHENTICATED)
+                        .or(Failures.retriableOr(whileForming))
+                        .or(NoSuchFileException.class::isInstance))
                 .untilAsserted(() -> {
                     Properties first = new Properties();
                     try (Reader file = Files.newBufferedReader(brokers.data(1).resolve("admin.token"))) {
