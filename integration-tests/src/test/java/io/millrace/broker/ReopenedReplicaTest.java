@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.host.OpenShards;
+import io.millrace.it.cluster.MetricsPage;
 import io.millrace.replication.shard.Shard;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.TopicDescription;
@@ -52,6 +53,31 @@ final class ReopenedReplicaTest {
     }
 
     @Test
+    void aBrokerKeepsServingUntilItReopensAReplicaThatRaftHasClosed() throws Exception {
+        try (TestCluster cluster = TestCluster.start(directory, 3)) {
+            cluster.awaitNoProblems(1, PATIENCE);
+            TestBroker broker = cluster.broker(1);
+            OpenShards shards = Objects.requireNonNull(broker.broker.shards());
+            int followed = cluster.describe(1).getShardsList().stream()
+                    .filter(each -> each.getId() > 0 && each.getLeader() != 1)
+                    .findFirst()
+                    .orElseThrow()
+                    .getId();
+            Awaitility.await("the broker serves").until(() -> status(broker, "/readyz?serving") == 200);
+
+            // The replica cannot be reopened while this lock is held.
+            synchronized (field(shards, "lock")) {
+                closeByRaft(broker, followed);
+                Awaitility.await("the replica is closed")
+                        .until(() -> shards.quarantined().containsKey(followed));
+
+                assertThat(status(broker, "/readyz?serving")).isEqualTo(200);
+                assertThat(status(broker, "/readyz")).isEqualTo(503);
+            }
+        }
+    }
+
+    @Test
     void aShardWhoseWriterHasFailedTakesWritesAgain() throws Exception {
         try (TestCluster cluster = TestCluster.start(directory, 3)) {
             TestBroker leader = cluster.broker(cluster.leader(1, cluster.createTopic(1, "t", 1), 0));
@@ -81,6 +107,10 @@ final class ReopenedReplicaTest {
             reopening.join();
             assertThat(hasMetadata).isTrue();
         }
+    }
+
+    private static int status(TestBroker broker, String path) {
+        return MetricsPage.get("127.0.0.1", broker.broker.httpPort(), path).statusCode();
     }
 
     private static boolean takes(TestCluster cluster, int leader) {

@@ -610,6 +610,16 @@ public final class OpenShards implements AutoCloseable {
     }
 
     /**
+     * Returns whether a replica is quarantined and stays so. A member reopens a replica that Raft closed by itself, as it
+     * does with one that has moved to another broker.
+     */
+    public boolean hasFailedReplica() {
+        return !quarantine.reasons().isEmpty()
+                || raft().quarantined().values().stream()
+                        .anyMatch(cause -> !(isMember && cause instanceof ClosedByRaftException));
+    }
+
+    /**
      * Returns the number of the damage for which a quarantined replica may be replaced by an empty one. 0: none now.
      */
     public long damage(int id) {
