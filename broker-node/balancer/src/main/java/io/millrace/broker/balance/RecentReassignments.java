@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -61,8 +60,7 @@ final class RecentReassignments {
     private static boolean wasCommitted(ClusterImage image, Reassignment.Request request) {
         return request.slots().stream().anyMatch(slot -> image.slots().get(slot) == request.target())
                 || request.partitions().stream()
-                        .anyMatch(partition ->
-                                Partitions.findShard(image, partition).equals(OptionalInt.of(request.target())));
+                        .anyMatch(partition -> Partitions.isIn(image, partition, request.target()));
     }
 
     /** Returns the shards that take part in a reassignment, or did a moment ago. */

@@ -23,7 +23,6 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
 import java.util.HashSet;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -165,7 +164,7 @@ public final class LocalLoad {
             return topic != null
                     && topic.balance() == Balance.ON
                     && !topic.isPending()
-                    && Partitions.findShard(image, id).equals(OptionalInt.of(shard.id()));
+                    && Partitions.isIn(image, id, shard.id());
         };
         return Colocation.groups(
                         image,

@@ -222,6 +222,11 @@ public record Partitions(Supplier<ClusterImage> images, IntFunction<@Nullable Sh
                 : OptionalInt.of(shardOf(topic, id.number()));
     }
 
+    /** Returns whether the image has a partition, and places it in this shard. */
+    public static boolean isIn(ClusterImage image, PartitionId id, int shard) {
+        return findShard(image, id).equals(OptionalInt.of(shard));
+    }
+
     /** Returns the id of an existing partition. */
     public static PartitionId idOf(Topic topic, int number) {
         var unused = shardOf(topic, number);
