@@ -57,7 +57,7 @@ final class PlanText {
             lines.add(
                     "Retention, compaction and x-expires delete nothing for storage.recovery-pause after this command, by default a day.");
             lines.add(
-                    "Apply any lost changes to these settings again in that time. The TTLs and length limits of queues still apply.");
+                    "During this pause, reapply any lost changes to these settings. The TTLs and length limits of queues still apply.");
         }
         if (plan.recoversMetadata() && plan.after().backups().isFenced()) {
             lines.add("Backups and offloading stop until you run: millrace backup init");
