@@ -65,7 +65,7 @@ class Publisher:
                 failed = [result.error for result in results if result.HasField("error")]
                 if not failed:
                     return
-                if not failed[0].retryable:
+                if not failed[0].retryable or time.monotonic() > deadline:
                     raise RuntimeError(failed[0].message)
             except grpc.RpcError as error:
                 if error.code() not in WORTH_A_RETRY or time.monotonic() > deadline:
