@@ -74,7 +74,8 @@ final class FakeLink implements AutoCloseable {
                 to) {
             to.setTcpNoDelay(true);
             to.setSoLinger(true, 0); // Thousands of seeds would otherwise use up the ports.
-            for (int count; (count = from.getInputStream().read(buffer)) > 0; ) {
+            // A read that was waiting can return bytes that arrived after the socket was closed.
+            for (int count; (count = from.getInputStream().read(buffer)) > 0 && !from.isClosed(); ) {
                 to.getOutputStream().write(buffer, 0, count);
                 long rate = bytesPerSecond;
                 if (isLimited && rate > 0) {
