@@ -4,9 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.millrace.broker.fixture.TestBroker;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.Terminal;
+import io.millrace.client.GroupScope;
 import io.millrace.client.Header;
+import io.millrace.client.Millrace;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.PoisonException;
 import io.millrace.client.Positions;
@@ -15,6 +18,7 @@ import io.millrace.client.ProducerRecord;
 import io.millrace.client.StartAt;
 import io.millrace.client.Subscription;
 import io.millrace.client.TopicPartition;
+import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
@@ -100,6 +104,64 @@ class LiveCommandsTest {
     }
 
     @Test
+    @Timeout(120)
+    void aFollowerCommitsAfterAnOutageThatOutlastsItsTimeout(@TempDir Path directory) {
+        int port = FreePorts.take(1).get(0);
+        String address = "127.0.0.1:" + port;
+        String[] consume = ("consume t --follow --group g --max 2 --timeout 5 --bootstrap " + address).split(" ", -1);
+        CompletableFuture<Integer> exitCode;
+        try (TestBroker broker = TestBroker.start(directory, "listen.port=" + port);
+                MillraceClient own = Millrace.connect(address);
+                Producer producer = own.newProducer()) {
+            var unused = broker.createTopic("t", 1);
+            producer.send(ProducerRecord.of("t", null, "tea".getBytes(UTF_8))).join();
+            exitCode = CompletableFuture.supplyAsync(() -> Main.run(fake.plain(), consume));
+            await().until(() -> fake.out().contains("tea"));
+        }
+        fake.nanos.addAndGet(Duration.ofSeconds(3).toNanos());
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> exitCode.isDone() || fake.err().contains("failed to commit the offsets; will retry"));
+
+        try (TestBroker restarted = TestBroker.start(directory, "listen.port=" + port);
+                MillraceClient own = Millrace.connect(address);
+                Producer producer = own.newProducer()) {
+            producer.send(ProducerRecord.of("t", null, "milk".getBytes(UTF_8))).join();
+
+            assertThat(exitCode.join()).as(fake.err()).isZero();
+            assertThat(fake.out().lines()).containsExactly("tea", "milk");
+            assertThat(own.positions().of("g", "t"))
+                    .extracting(each -> each.position())
+                    .containsExactly(2L);
+            assertThat(restarted.failStop).hasNullValue();
+        }
+    }
+
+    @Test
+    void aResetTellsAFollowerHowToContinue() {
+        String group = millrace.name("audit");
+        CompletableFuture<Integer> exitCode =
+                CompletableFuture.supplyAsync(() -> run(fake.plain(), "consume", orders, "--follow", "--group", group));
+        await().until(() -> fake.out().contains("milk"));
+
+        client.groups().reset(group, GroupScope.all(), StartAt.start());
+
+        assertThat(exitCode.join()).isNotZero();
+        assertThat(fake.err()).contains("FENCED").contains("run the command again");
+    }
+
+    @Test
+    void aResetWarnsOfTheOffsetsThatItSkips() {
+        String group = millrace.name("audit");
+        commit(group, 0, 1);
+        commit(group, 1, 0);
+
+        assertThat(run(fake.plain(), "group", "reset", group, "--back", "2h")).isZero();
+        assertThat(run(fake.plain(), "group", "reset", group, "--to", "start")).isZero();
+
+        assertThat(fake.err().lines()).containsExactly("millrace: warning: the group skips 2 unread offsets");
+    }
+
+    @Test
     void explainsThatAKeyIsParked() {
         String billing = millrace.name("billing");
         try (Subscription subscription = client.subscribe(orders).group(billing).handle(record -> {
@@ -148,7 +210,7 @@ class LiveCommandsTest {
                 .containsExactly(2L, 1L);
 
         // Back to what it was, by the name in the file, and cut to what the partition holds.
-        client.groups().reset(billing, io.millrace.client.GroupScope.all(), StartAt.start());
+        client.groups().reset(billing, GroupScope.all(), StartAt.start());
         imported(file.replace("\"position\" : 2", "\"position\" : 99"));
         assertThat(client.positions().of(billing, orders))
                 .extracting(each -> each.position())

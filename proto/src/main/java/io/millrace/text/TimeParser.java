@@ -43,6 +43,10 @@ public record TimeParser(@Nullable ZoneId zone) {
                 if (time.startsWith("-")) {
                     yield before(now, time);
                 }
+                if (time.matches("(\\d++[smhd])++")) {
+                    throw new IllegalArgumentException(Quote.of(time)
+                            + " is not a valid time: for a time ago, begin with a minus sign, as in -2h");
+                }
                 yield IsoTime.isDay(time) ? IsoTime.parse(time, dayZone) : parse(time);
             }
         };

@@ -105,6 +105,7 @@ class TimeParserTest {
         assertThat(IN_BERLIN.parse("yesterday", NOW)).isEqualTo("2026-03-27T23:00:00Z");
         assertThatThrownBy(() -> PLAIN.parse("-90", NOW))
                 .hasMessageContaining("'90' is not a duration; use a number with a unit");
+        assertThatThrownBy(() -> PLAIN.parse("1h30m", NOW)).hasMessageContaining("begin with a minus sign");
         assertThatThrownBy(() -> PLAIN.parse("-100000d", NOW)).hasMessageContaining("before 1970");
         for (String text : List.of("now", "yesterday", "-1h")) {
             assertThatThrownBy(() -> PLAIN.parse(text)).as("in data").isInstanceOf(IllegalArgumentException.class);

@@ -43,8 +43,8 @@ final class CertificateOptions {
                     + " in the brokers' namespace, and set the chart value tls.secret to " + secret);
             return;
         }
-        brokers.forEach(id -> err.println(
-                "copy " + out.resolve(Integer.toString(id)) + "/* to /etc/millrace/tls on the host of broker " + id));
+        brokers.forEach(id -> err.println("copy " + out.resolve(Integer.toString(id)) + "/* to broker " + id
+                + ", into the directory tls beside millrace.yaml (/etc/millrace/tls for the package)"));
     }
 
     Path out() {

@@ -96,6 +96,10 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
             case UNKNOWN_TRANSACTION -> "List open transactions with 'millrace transaction list'.";
             case UNKNOWN_CONNECTION -> "List connections with 'millrace client list'.";
             case GROUP_HAS_MEMBERS -> "List the members with 'millrace group describe GROUP'.";
+            case FENCED ->
+                failure.resource().matches("topic/.+/\\d+")
+                        ? "The group was reset, or another consumer has taken over. To continue at the group's offsets, run the command again."
+                        : "";
             case TOPIC_ALREADY_EXISTS ->
                 "To use the existing topic, run 'topic create' with --if-not-exists, or 'queue create'"
                         + " without --create-topic.";

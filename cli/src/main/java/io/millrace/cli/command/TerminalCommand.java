@@ -20,7 +20,9 @@ public abstract class TerminalCommand implements Callable<Integer> {
         terminal.out().println(line);
     }
 
+    /** Earlier output appears first, also if both streams go to one file. */
     protected final void printError(String line) {
+        terminal.out().flush();
         terminal.err().println(line);
     }
 

@@ -58,7 +58,19 @@ final class GroupResetCommand extends ListingCommand {
             }
             print(table);
         }
+        warnOfSkips(positions);
         return positions.stream().allMatch(one -> one.problem().isEmpty()) ? ExitCode.OK : ExitCode.FAILURE;
+    }
+
+    /** Even a time in the past moves a group forward if it lags further behind. */
+    private void warnOfSkips(List<ResetPosition> positions) {
+        long skipped = positions.stream()
+                .mapToLong(one -> Math.max(0, one.after() - one.before()))
+                .sum();
+        if (skipped > 0) {
+            printError("millrace: warning: the group " + (options.isDryRun() ? "would skip " : "skips ")
+                    + Figures.count(skipped, "unread offset"));
+        }
     }
 
     private List<ResetPosition> reset(Groups groups, GroupScope which) {

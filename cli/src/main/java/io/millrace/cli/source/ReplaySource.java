@@ -41,6 +41,7 @@ public final class ReplaySource implements RecordSource {
     private final Map<TopicPartition, Long> uncommitted = new HashMap<>();
     private long records;
     private long storedNanos;
+    private boolean isCommitPostponed;
     private boolean wasCaughtUp;
     private int shownWarnings;
 
@@ -56,7 +57,7 @@ public final class ReplaySource implements RecordSource {
     @Override
     public List<ConsumerRecord> poll(Duration timeout) {
         if (terminal.nanos().getAsLong() - storedNanos >= STORE_NANOS) {
-            store();
+            storeOrPostpone();
         }
         showProgress();
         List<ConsumerRecord> polled;
@@ -132,12 +133,29 @@ public final class ReplaySource implements RecordSource {
         store();
     }
 
+    /** A replay that follows its topic outlasts an outage, and commits after it. */
+    private void storeOrPostpone() {
+        try {
+            store();
+        } catch (MillraceException e) {
+            if (!options.follows() || !e.isRetryable()) {
+                throw e;
+            }
+            if (!isCommitPostponed) {
+                warn("failed to commit the offsets; will retry: " + e.getMessage());
+            }
+            isCommitPostponed = true;
+            storedNanos = terminal.nanos().getAsLong();
+        }
+    }
+
     private void store() {
         storeBookmark();
         if (!uncommitted.isEmpty()) {
             consumer.commit(uncommitted);
             uncommitted.clear();
         }
+        isCommitPostponed = false;
         storedNanos = terminal.nanos().getAsLong();
     }
 

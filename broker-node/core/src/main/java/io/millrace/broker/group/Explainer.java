@@ -57,7 +57,7 @@ public final class Explainer {
                     "has not committed an offset yet, so the lag includes all records of the partition.");
         }
         if (standing.lag().records() == 0) {
-            return plain(Reason.CAUGHT_UP, "The group has consumed all records.");
+            return plain(Reason.CAUGHT_UP, "The group has consumed all records of the partition.");
         }
         if (isShare && partition.paused()) {
             return plain(Reason.PAUSED, "The share group's queue is paused. Run 'millrace queue resume' to resume it.");
