@@ -1,4 +1,4 @@
-# Takes out the line numbers of generated classes and of libraries other than gRPC: a tenth of the client's jar. Stack traces keep the names of their classes and methods.
+# Removes line numbers, parameter names and throws clauses from generated classes and from libraries other than gRPC, which saves a tenth of the client's jar. Stack traces keep the names of their classes and methods.
 -dontshrink
 -dontoptimize
 -forceprocessing
@@ -6,5 +6,5 @@
 -dontwarn
 -ignorewarnings
 -keep class ** { *; }
--keepattributes *Annotation*,Signature,InnerClasses,EnclosingMethod,Exceptions,MethodParameters,Record,PermittedSubclasses,NestHost,NestMembers
+-keepattributes *Annotation*,Signature,InnerClasses,EnclosingMethod,Record,PermittedSubclasses,NestHost,NestMembers
 -libraryjars <java.home>/jmods/java.base.jmod(!**.jar;!module-info.class)
