@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures Millrace beside Apache Kafka and RabbitMQ, and prints the table of docs/reference/performance.md.
+"""Measures Millrace beside Apache Kafka and RabbitMQ, and prints the figures of docs/reference/performance.md.
 
 Each system runs on loopback, with its default settings. After their JVMs have compiled, the systems take turns in short
 rounds, and each figure is the median of its rounds. Progress and single turns go to standard error. MILLRACE_JAVA_OPTS
