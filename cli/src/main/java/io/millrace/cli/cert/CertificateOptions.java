@@ -43,7 +43,7 @@ final class CertificateOptions {
                     + " in the brokers' namespace, and set the chart value tls.secret to " + secret);
             return;
         }
-        brokers.forEach(id -> err.println("copy " + out.resolve(Integer.toString(id)) + "/* to broker " + id
+        brokers.forEach(id -> err.println("copy " + out.resolve(Integer.toString(id)) + "/* to the host of broker " + id
                 + ", into the directory tls beside millrace.yaml (/etc/millrace/tls for the package)"));
     }
 
