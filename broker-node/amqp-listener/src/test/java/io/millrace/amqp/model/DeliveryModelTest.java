@@ -18,6 +18,11 @@ class DeliveryModelTest {
         var unused = Scenario.run(seed);
     }
 
+    @Test
+    void aLeaseThatAnElectionLostDoesNotDecideTheOrder() {
+        assertThat(Scenario.summary(Scenario.failure(8107563420163874809L))).isEmpty();
+    }
+
     @Seeds(3)
     void aSeedRepeatsExactly(long seed) {
         assertThat(Scenario.run(seed).trace()).isEqualTo(Scenario.run(seed).trace());
