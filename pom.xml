@@ -93,6 +93,8 @@
     <tier.tags>!(full | nightly)</tier.tags>
     <test.tags>${tier.tags}</test.tags>
     <it.tags>${tier.tags}</it.tags>
+    <!-- No default test needs the whole machine, and an empty execution would report that no test ran. -->
+    <it.exclusive.phase>none</it.exclusive.phase>
     <millrace.size>small</millrace.size>
     <!-- Whether Maven prints only the totals of a module, and not the start and result of each test class. -->
     <test.quiet>true</test.quiet>
@@ -608,6 +610,7 @@
           <executions>
             <execution>
               <id>exclusive</id>
+              <phase>${it.exclusive.phase}</phase>
               <goals>
                 <goal>integration-test</goal>
               </goals>
@@ -831,6 +834,7 @@
         <large.forks>5</large.forks>
         <!-- G1 can use the whole heap for large messages. -->
         <test.collector>G1</test.collector>
+        <it.exclusive.phase>integration-test</it.exclusive.phase>
       </properties>
     </profile>
     <profile>
@@ -843,6 +847,7 @@
         <large.forks>4</large.forks>
         <test.quiet>false</test.quiet>
         <test.collector>G1</test.collector>
+        <it.exclusive.phase>integration-test</it.exclusive.phase>
       </properties>
     </profile>
     <profile>
@@ -866,6 +871,7 @@
       </activation>
       <properties>
         <it.tags>any() | none()</it.tags>
+        <it.exclusive.phase>integration-test</it.exclusive.phase>
       </properties>
     </profile>
     <profile>
@@ -879,6 +885,7 @@
         <large.forks>4</large.forks>
         <test.quiet>false</test.quiet>
         <test.collector>G1</test.collector>
+        <it.exclusive.phase>integration-test</it.exclusive.phase>
       </properties>
       <build>
         <plugins>
