@@ -139,10 +139,9 @@ final class DeliveryChecker {
         if (usage == ModelQueue.Usage.LONE) {
             return earlier.receiver != null && !crashed.contains(earlier.receiver);
         }
-        // An earlier choice may have been lost in an election, so messages that one entry leases are always in order.
-        boolean isLeasedFirst =
-                earlier.chosenNanos <= message.chosenNanos || earlier.leasedNanos == message.leasedNanos;
-        return earlier.state == State.LEASED ? isLeasedFirst || message.hasAppendLease : reference.seemsLeased(earlier);
+        return earlier.state == State.LEASED
+                ? earlier.chosenNanos <= message.chosenNanos || message.hasAppendLease
+                : reference.seemsLeased(earlier);
     }
 
     /** A message beyond a limit is kept for a second if a consumer may be about to pull it. */

@@ -36,6 +36,11 @@ record QueueWrites(ReferenceQueue reference) implements SimulatedShard.Observer 
         reference.disturb();
     }
 
+    @Override
+    public void termEnded() {
+        reference.forgetChoices();
+    }
+
     private static Optional<QueueChange> changeOf(WriteRequest request) {
         return request instanceof WriteRequest.Command write && write.command() instanceof ShardCommand.OnQueue command
                 ? Optional.of(command.change())

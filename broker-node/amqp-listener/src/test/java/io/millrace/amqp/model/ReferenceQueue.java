@@ -207,6 +207,11 @@ final class ReferenceQueue {
         chosen.forEach(one -> one.chosenNanos = simulation.nanos());
     }
 
+    /** Forgets the leases that were submitted and not committed. The next leader chooses again. */
+    void forgetChoices() {
+        all(State.READY).forEach(one -> one.chosenNanos = ModelMessage.NEVER);
+    }
+
     private void checkSurplus(ModelMessage message) {
         List<ModelMessage> ready =
                 all(State.READY).stream().filter(one -> !one.isBeingDropped).toList();

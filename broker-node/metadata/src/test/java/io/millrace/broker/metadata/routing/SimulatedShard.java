@@ -51,6 +51,9 @@ public final class SimulatedShard {
 
         /** The requests of an entry fail with an unknown outcome, although the term continues. */
         default void outcomeLost() {}
+
+        /** The term has ended. Its requests that are not committed never will be. */
+        default void termEnded() {}
     }
 
     public SimulatedShard(Simulation simulation, int id, Observer observer) {
@@ -97,6 +100,7 @@ public final class SimulatedShard {
         }
         leader = null;
         term++;
+        observer.termEnded();
     }
 
     /** Gives the term its leader. The previous term must have been {@link #depose ended}. */
