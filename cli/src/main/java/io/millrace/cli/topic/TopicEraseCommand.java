@@ -1,6 +1,5 @@
 package io.millrace.cli.topic;
 
-import io.millrace.cli.command.CliException;
 import io.millrace.cli.command.ExitCode;
 import io.millrace.cli.command.KeyFormatOption;
 import io.millrace.cli.command.ListingCommand;
@@ -123,11 +122,10 @@ final class TopicEraseCommand extends ListingCommand {
             print(receipt);
         }
         if (key != null && keyFormat.isText() && receipt.records() == 0) {
-            if (!Utf8Text.isValid(key)) {
-                throw new CliException(
-                        ExitCode.USAGE, "nothing was erased, because the key is not UTF-8 text. Pass it as UTF-8.");
-            }
-            printError("millrace: " + withoutMatch(encodedKeys(client, Objects.requireNonNull(keyBytes))));
+            String why = Utf8Text.isValid(key)
+                    ? withoutMatch(encodedKeys(client, Objects.requireNonNull(keyBytes)))
+                    : "nothing was erased, because the key is not UTF-8 text. Pass it as UTF-8.";
+            printError("millrace: " + why);
         }
         ErasureReceipt.Backups backups = receipt.backups();
         return receipt.isComplete() && (backups == null || backups.keptBy().isEmpty())
