@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.collect.ImmutableList;
+import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
 import io.millrace.broker.fixture.Shared;
@@ -297,6 +298,7 @@ final class ReplaysTest {
 
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         for (String store : List.of("--bookmark " + file, "--group " + topic)) {
+            assertThat(consume(store + " --partition 1").err()).contains("add --skip-lost");
             assertThat(consume(store + " --skip-lost").err()).contains("warning");
             assertThat(consume(store).exitCode()).as(store).isZero();
         }
@@ -335,6 +337,21 @@ final class ReplaysTest {
                 .allMatch(options -> consume(options).exitCode() == 2);
         assertThat(consume("--bookmark " + directory.resolve("missing/file")))
                 .matches(run -> run.out().isEmpty() && run.exitCode() == 1);
+    }
+
+    @Test
+    void theCliGivesNoHintThatDoesNotApply() throws IOException {
+        write(0, 4);
+        var foreign = merged(read(whole())).toBuilder()
+                .setTopicId(ByteString.copyFromUtf8("of another topic"))
+                .build();
+
+        assertThat(consume("--partition 0 --to offset:99").err())
+                .contains("beyond the log end", "topic describe")
+                .doesNotContain("--skip-lost");
+        assertThat(consume("--bookmark " + stored(foreign)).err())
+                .contains("UNKNOWN_TOPIC", "without the bookmark")
+                .doesNotContain("topic create");
     }
 
     @Test

@@ -21,6 +21,9 @@ public final class Bookmarks {
     /** The log start, wherever that is when the partition is read. */
     public static final Mark START = Mark.getDefaultInstance();
 
+    /** The resource of an error that is about a whole bookmark. */
+    public static final String RESOURCE = "bookmark";
+
     private static final int MAX_MARKS = 100_000;
     private static final int ID_BYTES = 16;
 
@@ -130,13 +133,13 @@ public final class Bookmarks {
     public static FaultException foreign(String topic) {
         return Faults.failed(
                 ErrorCode.UNKNOWN_TOPIC,
-                "topic/" + topic,
-                "The bookmark belongs to another topic, or this topic was deleted and created again. Its offsets do not"
-                        + " apply. Start again without the bookmark.");
+                RESOURCE,
+                "The bookmark belongs to another topic, or topic " + topic + " was deleted and created again."
+                        + " Its offsets do not apply. Start again without the bookmark.");
     }
 
     private static FaultException invalid(String why) {
         return Faults.invalid(
-                "bookmark", "The bookmark is invalid: " + why + ". Use a complete copy, or start again without it.");
+                RESOURCE, "The bookmark is invalid: " + why + ". Use a complete copy, or start again without it.");
     }
 }

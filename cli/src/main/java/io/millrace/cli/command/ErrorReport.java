@@ -1,7 +1,9 @@
 package io.millrace.cli.command;
 
 import io.millrace.client.MillraceException;
+import io.millrace.client.OffsetOutOfRangeException;
 import io.millrace.error.Effect;
+import io.millrace.replay.Bookmarks;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -77,7 +79,9 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
     private static String hintFor(MillraceException failure, String bootstrap) {
         return switch (failure.code()) {
             case UNKNOWN_TOPIC ->
-                "List topics with 'millrace topic list', or create one with 'millrace topic create NAME'.";
+                failure.resource().equals(Bookmarks.RESOURCE)
+                        ? ""
+                        : "List topics with 'millrace topic list', or create one with 'millrace topic create NAME'.";
             case UNKNOWN_PARTITION -> "List the partitions with 'millrace topic describe TOPIC'.";
             case UNKNOWN_GROUP ->
                 "A group is created when it is first used, for example by 'millrace consume --group'.";
@@ -104,8 +108,10 @@ public record ErrorReport(ExitCode exitCode, String message, String hint) {
                 "To use the existing topic, run 'topic create' with --if-not-exists, or 'queue create'"
                         + " without --create-topic.";
             case OFFSET_OUT_OF_RANGE ->
-                "Show the available offsets with 'millrace topic describe TOPIC', or use --from start to"
-                        + " read from the earliest one. To continue with a bookmark or a group, add --skip-lost to 'millrace consume'.";
+                failure instanceof OffsetOutOfRangeException range && range.lostFrom() == range.lostTo()
+                        ? "Show the available offsets with 'millrace topic describe TOPIC'."
+                        : "Show the available offsets with 'millrace topic describe TOPIC', or use --from start to"
+                                + " read from the earliest one. To continue with a bookmark or a group, add --skip-lost to 'millrace consume'.";
             case SHARD_UNAVAILABLE -> isOfConnection(failure) ? unreached(text(failure), bootstrap) : "";
             case DEADLINE_EXCEEDED, NOT_LEADER, STOPPING -> unreached(text(failure), bootstrap);
             case UNAUTHENTICATED ->
