@@ -7,7 +7,6 @@ import com.google.common.collect.Sets;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.it.cluster.CliTool;
-import io.millrace.it.cluster.MetricsPage;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Nightly;
 import java.nio.file.Path;
@@ -28,11 +27,6 @@ final class ReadinessTest {
 
     private static ConditionFactory eventually() {
         return await().atMost(Duration.ofMinutes(2)).pollInterval(Duration.ofMillis(200));
-    }
-
-    private static int serving(TestBroker broker) {
-        return MetricsPage.get("127.0.0.1", broker.broker.httpPort(), "/readyz?serving")
-                .statusCode();
     }
 
     private static List<Set<Integer>> replicaSets(TestCluster cluster) {
@@ -76,12 +70,12 @@ final class ReadinessTest {
                         .startsWith("503")
                         .contains("shard/0 has no known leader")
                         .doesNotContain("neededBrokers");
-                assertThat(serving(broker)).isEqualTo(200);
-                assertThat(serving(cluster.broker(partner))).isEqualTo(200);
+                assertThat(broker.serving()).startsWith("200");
+                assertThat(cluster.broker(partner).serving()).startsWith("200");
             });
 
             cluster.stop(partner);
-            eventually().until(() -> serving(broker) == 503);
+            eventually().until(() -> broker.serving().startsWith("503"));
         }
     }
 
@@ -96,20 +90,20 @@ final class ReadinessTest {
             eventually().until(second::readiness, text -> text.contains("\"neededBrokers\":[1,2]"));
             assertThat(second.metric("millrace_brokers")).isEqualTo(2);
 
-            eventually().until(() -> serving(second) == 200 && serving(cluster.broker(1)) == 200);
+            eventually()
+                    .until(() -> second.serving().startsWith("200")
+                            && cluster.broker(1).serving().startsWith("200"));
             CliTool.Run replace = command(cluster, "cluster", "replace", "1", "2");
             assertThat(replace.exitCode()).as("%s", replace).isZero();
             eventually()
                     .pollInterval(Duration.ofMillis(20))
                     .failFast(() -> assertThat(List.of(cluster.broker(1), second))
-                            .allSatisfy(broker -> assertThat(serving(broker))
-                                    .as(broker::readiness)
-                                    .isEqualTo(200)))
+                            .allSatisfy(broker -> assertThat(broker.serving()).startsWith("200")))
                     .until(second::readiness, text -> text.contains("\"neededBrokers\":[2]"));
             cluster.stop(1);
 
             second.createTopic("orders", 1);
-            eventually().until(() -> serving(second) == 200);
+            eventually().until(() -> second.serving().startsWith("200"));
             assertThat(second.metric("millrace_brokers")).isEqualTo(1);
         }
     }

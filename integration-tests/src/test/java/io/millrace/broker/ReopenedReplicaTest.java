@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.millrace.broker.fixture.TestBroker;
 import io.millrace.broker.fixture.TestCluster;
 import io.millrace.broker.host.OpenShards;
-import io.millrace.it.cluster.MetricsPage;
 import io.millrace.replication.shard.Shard;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.TopicDescription;
@@ -63,7 +62,7 @@ final class ReopenedReplicaTest {
                     .findFirst()
                     .orElseThrow()
                     .getId();
-            Awaitility.await("the broker serves").until(() -> status(broker, "/readyz?serving") == 200);
+            Awaitility.await("the broker serves").until(() -> broker.serving().startsWith("200"));
 
             // The replica cannot be reopened while this lock is held.
             synchronized (field(shards, "lock")) {
@@ -71,8 +70,8 @@ final class ReopenedReplicaTest {
                 Awaitility.await("the replica is closed")
                         .until(() -> shards.quarantined().containsKey(followed));
 
-                assertThat(status(broker, "/readyz?serving")).isEqualTo(200);
-                assertThat(status(broker, "/readyz")).isEqualTo(503);
+                assertThat(broker.serving()).startsWith("200");
+                assertThat(broker.readiness()).startsWith("503");
             }
         }
     }
@@ -107,10 +106,6 @@ final class ReopenedReplicaTest {
             reopening.join();
             assertThat(hasMetadata).isTrue();
         }
-    }
-
-    private static int status(TestBroker broker, String path) {
-        return MetricsPage.get("127.0.0.1", broker.broker.httpPort(), path).statusCode();
     }
 
     private static boolean takes(TestCluster cluster, int leader) {

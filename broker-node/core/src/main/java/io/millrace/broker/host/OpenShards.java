@@ -16,7 +16,6 @@ import io.millrace.replication.checkpoint.ReplicaPaths;
 import io.millrace.replication.extent.BlockSource;
 import io.millrace.replication.net.Wire;
 import io.millrace.replication.payload.PayloadExchange;
-import io.millrace.replication.ratis.ClosedByRaftException;
 import io.millrace.replication.ratis.RaftAddresses;
 import io.millrace.replication.ratis.RaftGroupSpec;
 import io.millrace.replication.ratis.RatisConfig;
@@ -362,8 +361,7 @@ public final class OpenShards implements AutoCloseable {
             for (Map.Entry<Integer, Throwable> failed : raft().quarantined().entrySet()) {
                 if (!isClosed && replicas.containsKey(failed.getKey())) {
                     closeReplica(failed.getKey());
-                    if (failed.getValue() instanceof ClosedByRaftException
-                            || quarantine.mayPass(failed.getKey(), failed.getValue())) {
+                    if (quarantine.mayPass(failed.getKey(), failed.getValue())) {
                         LOG.warn(
                                 "Reopening shard {}: {}",
                                 failed.getKey(),
@@ -609,14 +607,11 @@ public final class OpenShards implements AutoCloseable {
         return all;
     }
 
-    /**
-     * Returns whether a replica is quarantined and stays so. A member reopens a replica that Raft closed by itself, as it
-     * does with one that has moved to another broker.
-     */
+    /** Returns whether a replica is quarantined, except for a harmless cause after which a member reopens it. */
     public boolean hasFailedReplica() {
         return !quarantine.reasons().isEmpty()
                 || raft().quarantined().values().stream()
-                        .anyMatch(cause -> !(isMember && cause instanceof ClosedByRaftException));
+                        .anyMatch(cause -> !(isMember && Quarantine.isHarmless(cause)));
     }
 
     /**

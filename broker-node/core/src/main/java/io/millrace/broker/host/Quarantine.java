@@ -1,5 +1,6 @@
 package io.millrace.broker.host;
 
+import io.millrace.replication.ratis.ClosedByRaftException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -49,11 +50,19 @@ final class Quarantine {
         damaged.put(shard, new Damage(String.valueOf(cause.getMessage()), number, directory.refilled(shard)));
     }
 
+    /** Whether Raft closed an intact replica by itself, as it does with one that has moved to another broker. */
+    static boolean isHarmless(Throwable cause) {
+        return cause instanceof ClosedByRaftException;
+    }
+
     /**
-     * Whether a replica that failed in use is reopened once before it counts as damaged. That is so after an error of
-     * the operating system, unless there was another one within {@link #PAUSE}.
+     * Whether a replica that failed in use is reopened before it counts as damaged. That is so after a harmless cause,
+     * and after an error of the operating system unless there was another one within {@link #PAUSE}.
      */
     boolean mayPass(int shard, Throwable cause) {
+        if (isHarmless(cause)) {
+            return true;
+        }
         if (FailureKind.of(cause) == FailureKind.DAMAGE) {
             return false;
         }

@@ -233,9 +233,9 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
     private static Readiness.State readiness(OpenShards shards, ClusterRole.Active active, DeclaredResources declared) {
         List<String> reasons = new ArrayList<>();
         shards.quarantined().forEach((id, why) -> reasons.add("shard/" + id + " is quarantined: " + why));
-        List<String> undeclared = declared.unreadyReasons();
-        boolean isServing = !shards.hasFailedReplica() && undeclared.isEmpty() && active.isServing();
-        reasons.addAll(undeclared);
+        List<String> resourceProblems = declared.unreadyReasons();
+        boolean isServing = !shards.hasFailedReplica() && resourceProblems.isEmpty() && active.isServing();
+        reasons.addAll(resourceProblems);
         reasons.addAll(active.unreadyReasons());
         int ready = (int) shards.ids().stream().filter(active::isReady).count();
         return new Readiness.State(ready, shards.ids().size(), 0, reasons, isServing, active.neededBrokers());
