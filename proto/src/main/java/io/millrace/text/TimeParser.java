@@ -29,7 +29,7 @@ public record TimeParser(@Nullable ZoneId zone) {
 
     /**
      * Parses a time that a user types. It may also be {@code now}, {@code today} or {@code yesterday} (the start of
-     * that day), or a time ago, such as {@code -1h30m}. Without a zone, days are those of UTC.
+     * that day), or a time in the past, such as {@code -1h30m}. Without a zone, days are those of UTC.
      */
     public Instant parse(String text, Instant now) {
         String time = text.strip();
@@ -43,9 +43,9 @@ public record TimeParser(@Nullable ZoneId zone) {
                 if (time.startsWith("-")) {
                     yield before(now, time);
                 }
-                if (time.matches("(\\d++[smhd])++")) {
+                if (isDuration(time)) {
                     throw new IllegalArgumentException(Quote.of(time)
-                            + " is not a valid time: for a time ago, begin with a minus sign, as in -2h");
+                            + " is not a valid time: for a time in the past, begin with a minus sign, as in -2h");
                 }
                 yield IsoTime.isDay(time) ? IsoTime.parse(time, dayZone) : parse(time);
             }
@@ -61,6 +61,15 @@ public record TimeParser(@Nullable ZoneId zone) {
         return EpochNumber.matches(time) && !time.startsWith("-")
                 ? EpochNumber.parseMillis(time).instant()
                 : parse(text, now);
+    }
+
+    private static boolean isDuration(String text) {
+        try {
+            var unused = Durations.parse(text);
+            return true;
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
     }
 
     private static Instant before(Instant now, String text) {

@@ -106,6 +106,7 @@ class TimeParserTest {
         assertThatThrownBy(() -> PLAIN.parse("-90", NOW))
                 .hasMessageContaining("'90' is not a duration; use a number with a unit");
         assertThatThrownBy(() -> PLAIN.parse("1h30m", NOW)).hasMessageContaining("begin with a minus sign");
+        assertThatThrownBy(() -> PLAIN.parse("2 weeks", NOW)).hasMessageContaining("begin with a minus sign");
         assertThatThrownBy(() -> PLAIN.parse("-100000d", NOW)).hasMessageContaining("before 1970");
         for (String text : List.of("now", "yesterday", "-1h")) {
             assertThatThrownBy(() -> PLAIN.parse(text)).as("in data").isInstanceOf(IllegalArgumentException.class);
