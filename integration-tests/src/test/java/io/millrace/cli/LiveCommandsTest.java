@@ -105,7 +105,7 @@ class LiveCommandsTest {
 
     @Test
     @Timeout(120)
-    void aFollowerCommitsAfterAnOutageThatOutlastsItsTimeout(@TempDir Path directory) {
+    void consumeFollowCommitsAfterAnOutageThatOutlastsItsTimeout(@TempDir Path directory) {
         int port = FreePorts.take(1).get(0);
         String address = "127.0.0.1:" + port;
         String[] consume = ("consume t --follow --group g --max 2 --timeout 5 --bootstrap " + address).split(" ", -1);
@@ -137,7 +137,7 @@ class LiveCommandsTest {
     }
 
     @Test
-    void aResetTellsAFollowerHowToContinue() {
+    void consumeFollowTellsHowToContinueAfterAReset() {
         String group = millrace.name("audit");
         CompletableFuture<Integer> exitCode =
                 CompletableFuture.supplyAsync(() -> run(fake.plain(), "consume", orders, "--follow", "--group", group));

@@ -139,7 +139,10 @@ final class Pairing {
             begin(source, target, chosen, surplusSlots(source, target), Reassignment.Reason.LOAD);
         } else if (busy.stream().noneMatch(other -> share(other) < share(target))) {
             imbalances.markStuck(
-                    source, "Shard " + source + " keeps its load: " + whyNone(groups, target) + ".", false);
+                    source,
+                    "Shard " + source + " has more than the average load, but no partition is moved: "
+                            + whyNone(groups, target) + ".",
+                    false);
             busy.add(source); // the next pass has another mean
         }
     }

@@ -278,7 +278,7 @@ public final class Callers implements ServerInterceptor {
                     stream.caller().login().renew(next);
                 } else {
                     // Other brokers keep the roles with which a forwarded stream began.
-                    stream.call().reset("the user's roles or certificate have changed");
+                    stream.call().reset("the user's roles or the client certificate changed");
                 }
             }
         }
