@@ -11,6 +11,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.Security;
 import java.time.Duration;
 import java.util.List;
 
@@ -30,6 +31,7 @@ final class PodWorkload {
         // The manual recommends these options, because a restarted pod has a new address.
         System.setProperty("sun.net.inetaddr.ttl", "3");
         System.setProperty("networkaddress.cache.ttl", "0");
+        Security.setProperty("networkaddress.cache.negative.ttl", "1");
         int exitCode = 1;
         try {
             run(args[0], args[1]);

@@ -21,6 +21,9 @@ final class RunningBrokers {
     private static final int INTERVAL_MILLIS = 250;
     private static final int TIMEOUT_MILLIS = 10_000;
 
+    /** A connection to the former address of a pod hangs, and must not hide the pod's return. */
+    private static final int RECONNECT_TIMEOUT_MILLIS = 1_000;
+
     private final Set<Integer> running = new HashSet<>();
     private int fewest;
 
@@ -46,7 +49,7 @@ final class RunningBrokers {
         try {
             HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
             connection.setRequestProperty("Connection", "close");
-            connection.setConnectTimeout(TIMEOUT_MILLIS);
+            connection.setConnectTimeout(isRunning(pod) ? TIMEOUT_MILLIS : RECONNECT_TIMEOUT_MILLIS);
             connection.setReadTimeout(TIMEOUT_MILLIS);
             try {
                 if (connection.getResponseCode() == HttpURLConnection.HTTP_OK) {
@@ -58,6 +61,10 @@ final class RunningBrokers {
         } catch (IOException e) {
             onSilent(pod, e);
         }
+    }
+
+    private synchronized boolean isRunning(int pod) {
+        return running.contains(pod);
     }
 
     private synchronized void onReady(int pod) {
