@@ -57,6 +57,17 @@ final class ArchiveIT {
     }
 
     @Test
+    void theReadyFileReplacesALinkInsteadOfItsTarget() {
+        shell.run("""
+            echo kept >other
+            ln -s other linked.json
+            broker linked
+            within 180 grep -q grpcPort linked.json
+            """);
+        assertThat(shell.run("cat other")).isEqualTo("kept");
+    }
+
+    @Test
     void hasOneVersionEverywhereAndASmallClient() {
         shell.define("version=" + shell.run("millrace version | sed -n 's/^millrace //p'"));
         shell.run("cd " + quote(Packages.current().directory()) + "\n" + """

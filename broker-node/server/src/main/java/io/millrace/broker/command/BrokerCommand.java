@@ -221,6 +221,10 @@ public final class BrokerCommand implements Callable<Integer> {
         Path file = readyFile;
         if (file != null) {
             try {
+                // A link in a shared directory, such as /tmp, must not redirect the write to another file.
+                if (Files.isSymbolicLink(file)) {
+                    Files.delete(file);
+                }
                 AtomicFile.replace(
                         file,
                         "{\"host\":\"" + broker.host() + "\",\"grpcPort\":" + broker.grpcPort() + ",\"httpPort\":"
