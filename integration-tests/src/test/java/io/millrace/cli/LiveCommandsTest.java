@@ -158,7 +158,7 @@ class LiveCommandsTest {
         assertThat(run(fake.plain(), "group", "reset", group, "--back", "2h")).isZero();
         assertThat(run(fake.plain(), "group", "reset", group, "--to", "start")).isZero();
 
-        assertThat(fake.err().lines()).containsExactly("millrace: warning: the group skips 2 unread offsets");
+        assertThat(fake.err().lines()).containsExactly("millrace: warning: the group skips up to 2 unread records");
     }
 
     @Test

@@ -38,8 +38,8 @@ public final class Interruption {
     private void await() {
         try {
             if (!ended.await(GRACE_SECONDS, TimeUnit.SECONDS)) {
-                System.err.println(
-                        "millrace: the command did not stop within " + GRACE_SECONDS + " s of the interrupt");
+                System.err.println("millrace: the command did not stop within " + GRACE_SECONDS + " s of the interrupt."
+                        + " Its last writes or commits may not be stored.");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -62,14 +62,14 @@ final class GroupResetCommand extends ListingCommand {
         return positions.stream().allMatch(one -> one.problem().isEmpty()) ? ExitCode.OK : ExitCode.FAILURE;
     }
 
-    /** Even a time in the past moves a group forward if it lags further behind. */
+    /** Even a time in the past moves a group forward if it lags further behind. Not every offset has a record. */
     private void warnOfSkips(List<ResetPosition> positions) {
         long skipped = positions.stream()
                 .mapToLong(one -> Math.max(0, one.after() - one.before()))
                 .sum();
         if (skipped > 0) {
-            printError("millrace: warning: the group " + (options.isDryRun() ? "would skip " : "skips ")
-                    + Figures.count(skipped, "unread offset"));
+            printError("millrace: warning: the group " + (options.isDryRun() ? "would skip" : "skips") + " up to "
+                    + Figures.count(skipped, "unread record"));
         }
     }
 
