@@ -80,7 +80,7 @@ public final class KafkaClients implements AutoCloseable {
     /** Returns a consumer that reads committed records, and commits only when it is told to. */
     public KafkaConsumer<String, String> consumer(String... settings) {
         Map<String, Object> config = config(settings);
-        config.put("isolation.level", "read_committed");
+        config.putIfAbsent("isolation.level", "read_committed");
         config.put("enable.auto.commit", "false");
         config.put("fetch.max.wait.ms", "100");
         config.putIfAbsent("auto.offset.reset", "earliest");
@@ -124,10 +124,10 @@ public final class KafkaClients implements AutoCloseable {
         assertThat(failure.get()).isNull();
     }
 
-    /** Returns the committed records of a topic, partition by partition. */
-    public <T> List<T> read(String topic, Function<ConsumerRecord<String, String>, T> extract) {
+    /** Returns the records of a topic, partition by partition. By default, these are the committed ones. */
+    public <T> List<T> read(String topic, Function<ConsumerRecord<String, String>, T> extract, String... settings) {
         List<T> all = new ArrayList<>();
-        try (var consumer = consumer()) {
+        try (var consumer = consumer(settings)) {
             for (TopicPartition partition : partitions(topic)) {
                 consumer.assign(List.of(partition));
                 long end = Objects.requireNonNull(
