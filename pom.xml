@@ -4,7 +4,7 @@
 
   <groupId>io.millrace</groupId>
   <artifactId>millrace-parent</artifactId>
-  <version>0.1.0-SNAPSHOT</version>
+  <version>0.6.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <name>Millrace</name>
@@ -19,6 +19,7 @@
 
   <modules>
     <module>test-support</module>
+    <module>common</module>
     <module>proto</module>
     <module>log-storage</module>
     <module>object-store</module>
@@ -29,7 +30,6 @@
     <module>spring-boot-starter</module>
     <module>cli</module>
     <module>deploy</module>
-    <module>deploy/broker-core</module>
     <module>integration-tests</module>
   </modules>
 
@@ -38,8 +38,6 @@
     <!-- Two builds of one commit on the same JDK give the same bytes. -->
     <project.build.outputTimestamp>2026-11-25T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
-    <!-- The release that brokers and commands report. The project's version stays, because builds of users depend on it. -->
-    <millrace.release>0.5.0</millrace.release>
     <!-- The launcher and deploy/release.sh set the commit. -->
     <millrace.commit/>
 
@@ -50,6 +48,8 @@
     <avro.version>1.12.2</avro.version>
     <awaitility.version>4.4.1</awaitility.version>
     <aws-sdk.version>2.61.7</aws-sdk.version>
+    <commons-compress.version>1.28.0</commons-compress.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <!-- Newer than the Error Prone compiler: grpc asks for it, and the annotations stay compatible. -->
     <error-prone-annotations.version>2.54.0</error-prone-annotations.version>
     <grpc.version>1.86.0</grpc.version>
@@ -75,7 +75,6 @@
     <protobuf.version>4.37.1</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
     <re2j.version>1.8</re2j.version>
-    <jmh.version>1.37</jmh.version>
     <reactive-streams.version>1.0.4</reactive-streams.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -140,6 +139,11 @@
       </dependency>
       <dependency>
         <groupId>io.millrace</groupId>
+        <artifactId>millrace-common</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.millrace</groupId>
         <artifactId>millrace-proto</artifactId>
         <version>${project.version}</version>
       </dependency>
@@ -186,11 +190,6 @@
       <dependency>
         <groupId>io.millrace</groupId>
         <artifactId>millrace-cluster</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.millrace</groupId>
-        <artifactId>millrace-broker-core</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -362,6 +361,16 @@
         <groupId>org.rocksdb</groupId>
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>commons-io</groupId>
+        <artifactId>commons-io</artifactId>
+        <version>${commons-io.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.commons</groupId>
+        <artifactId>commons-compress</artifactId>
+        <version>${commons-compress.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>
@@ -645,12 +654,9 @@
           <configuration>
             <archive>
               <manifest>
+                <!-- A broker reports the version of its jar. -->
                 <addDefaultImplementationEntries>true</addDefaultImplementationEntries>
               </manifest>
-              <manifestEntries>
-                <!-- A broker reports this as its version. -->
-                <Implementation-Version>${millrace.release}</Implementation-Version>
-              </manifestEntries>
             </archive>
           </configuration>
         </plugin>
@@ -921,7 +927,7 @@
       </modules>
     </profile>
     <profile>
-      <!-- Benchmarks of single paths: benchmarks/jmh.py. -->
+      <!-- The load generator of benchmarks/compare.py. -->
       <id>bench</id>
       <modules>
         <module>benchmarks</module>

@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.millrace</groupId>
     <artifactId>millrace-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.6.0-SNAPSHOT</version>
   </parent>
 
   <artifactId>millrace-deploy</artifactId>
@@ -21,11 +21,6 @@
     <dependency>
       <groupId>io.millrace</groupId>
       <artifactId>millrace-cli</artifactId>
-    </dependency>
-    <!-- This empty jar overwrites that of an earlier release in the same directory, whose classes would hide the new ones. -->
-    <dependency>
-      <groupId>io.millrace</groupId>
-      <artifactId>millrace-broker-core</artifactId>
     </dependency>
     <!-- For an object store in S3. -->
     <dependency>

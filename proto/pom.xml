@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.millrace</groupId>
     <artifactId>millrace-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.6.0-SNAPSHOT</version>
   </parent>
 
   <artifactId>millrace-proto</artifactId>
@@ -13,6 +13,10 @@
   <description>Wire messages, gRPC stubs, and the record batch format.</description>
 
   <dependencies>
+    <dependency>
+      <groupId>io.millrace</groupId>
+      <artifactId>millrace-common</artifactId>
+    </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
@@ -41,17 +45,10 @@
       <groupId>at.yawk.lz4</groupId>
       <artifactId>lz4-java</artifactId>
     </dependency>
-    <!-- Optional: for TLS. grpc-netty brings Netty to brokers and clients. -->
+    <!-- Optional: for AMQP's field tables. grpc-netty brings Netty to brokers and clients. -->
     <dependency>
       <groupId>io.netty</groupId>
-      <artifactId>netty-handler</artifactId>
-      <optional>true</optional>
-    </dependency>
-    <!-- Optional: creates certificates. The Java client does not. -->
-    <dependency>
-      <groupId>org.bouncycastle</groupId>
-      <artifactId>bcpkix-jdk18on</artifactId>
-      <version>1.87</version>
+      <artifactId>netty-buffer</artifactId>
       <optional>true</optional>
     </dependency>
     <dependency>

@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.millrace</groupId>
     <artifactId>millrace-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.6.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -78,6 +78,10 @@
     <dependency>
       <groupId>io.millrace</groupId>
       <artifactId>millrace-object-store</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.millrace</groupId>
+      <artifactId>millrace-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.millrace</groupId>

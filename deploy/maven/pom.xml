@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.millrace</groupId>
     <artifactId>millrace-parent</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>0.6.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
@@ -75,6 +75,7 @@
               <artifactSet>
                 <includes>
                   <include>io.millrace:millrace-client-sdk</include>
+                  <include>io.millrace:millrace-common</include>
                   <include>io.millrace:millrace-proto</include>
                   <include>io.grpc:*</include>
                   <include>io.netty:*</include>

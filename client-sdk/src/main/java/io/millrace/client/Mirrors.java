@@ -11,8 +11,8 @@ import static io.millrace.v1.MirrorServiceGrpc.getPromoteTopicsMethod;
 import static io.millrace.v1.MirrorServiceGrpc.getVerifyMirrorMethod;
 
 import io.millrace.client.transport.Unary;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.AlterLinkRequest;
 import io.millrace.v1.DeleteLinkRequest;
 import io.millrace.v1.DescribeClusterRequest;

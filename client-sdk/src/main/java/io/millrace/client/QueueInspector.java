@@ -6,9 +6,9 @@ import static io.millrace.v1.QueueServiceGrpc.getListConsumersMethod;
 import static io.millrace.v1.QueueServiceGrpc.getResolveDeadMessagesMethod;
 
 import io.millrace.client.transport.Unary;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.wire.DeadMessageTally;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.BrowseQueueRequest;
 import io.millrace.v1.BrowseQueueResponse;
 import io.millrace.v1.DeadMessageAction;

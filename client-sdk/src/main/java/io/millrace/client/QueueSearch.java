@@ -5,10 +5,10 @@ import static io.millrace.v1.QueueServiceGrpc.getDescribeQueueMethod;
 
 import io.millrace.client.SearchProgress.State;
 import io.millrace.client.transport.Unary;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.wire.SearchLimits;
 import io.millrace.management.wire.SearchTotals;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.BrowseQueueRequest;
 import io.millrace.v1.BrowseQueueResponse;
 import io.millrace.v1.DescribeQueueRequest;

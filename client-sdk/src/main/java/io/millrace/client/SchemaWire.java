@@ -1,7 +1,7 @@
 package io.millrace.client;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.AdoptSchemasResponse;
 import io.millrace.v1.DescribeSchemaResponse;
 import io.millrace.v1.EncodedValue;

@@ -3,11 +3,11 @@ package io.millrace.client;
 import static io.millrace.v1.FetchServiceGrpc.getSearchMethod;
 
 import io.millrace.client.transport.ServerStream;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.management.wire.SearchLimits;
 import io.millrace.management.wire.SearchTotals;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.SearchEnd;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.SearchResponse;

@@ -1,6 +1,6 @@
 package io.millrace.management;
 
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 
 /**
  * A request for the first messages of a queue. It gets at most {@link #MAX_COUNT} messages and {@link #MAX_BYTES}.

@@ -2,9 +2,9 @@ package io.millrace.replay;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import io.millrace.text.Utf8Text;
 import io.millrace.v1.Bookmark;
 import io.millrace.v1.Mark;

@@ -1,9 +1,9 @@
 package io.millrace.replay;
 
 import com.google.protobuf.ByteString;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.Mark;
 import io.millrace.v1.OffsetAnswer;
 import io.millrace.v1.OffsetQuery;

@@ -4,7 +4,7 @@ import io.millrace.broker.Broker;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.config.ConfigLoader;
 import io.millrace.broker.process.Environment;
-import io.millrace.storage.file.Directories;
+import io.millrace.common.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -2,11 +2,11 @@ package io.millrace.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.kafka.fault.ErrorTable;
 import io.millrace.kafka.fault.KafkaError;
 import io.millrace.kafka.fault.TransactionErrors;
+import io.millrace.protocol.Faults;
 import java.lang.reflect.Field;
 import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;

@@ -10,9 +10,9 @@ import picocli.CommandLine.IVersionProvider;
 public final class Version implements IVersionProvider {
     private static final String RESOURCE = "/io/millrace/cli/version.properties";
 
-    /** Returns the release, which brokers of this build report too. */
+    /** Returns the version, which brokers of this build report too. */
     public static String release() {
-        return property("release");
+        return property("version");
     }
 
     private static String property(String name) {
@@ -28,15 +28,13 @@ public final class Version implements IVersionProvider {
         return properties.getProperty(name, "unknown");
     }
 
-    /** Scripts derive the names of files from the first line, so it has the version of the Maven artifacts. */
     @Override
     public String[] getVersion() {
         String commit = property("commit");
         return new String[] {
-            "millrace " + property("version"),
+            "millrace " + release() + (commit.isEmpty() ? "" : " (commit " + commit + ")"),
             "Java " + Runtime.version() + " (" + System.getProperty("java.vm.name") + ", "
-                    + System.getProperty("os.name") + " " + System.getProperty("os.arch") + ")",
-            "Release " + release() + (commit.isEmpty() ? "" : " (commit " + commit + ")")
+                    + System.getProperty("os.name") + " " + System.getProperty("os.arch") + ")"
         };
     }
 }

@@ -2,10 +2,10 @@ package io.millrace.client.cluster;
 
 import io.millrace.client.transport.BrokerAddress;
 import io.millrace.client.transport.Unary;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;

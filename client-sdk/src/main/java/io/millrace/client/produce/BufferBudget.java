@@ -1,10 +1,10 @@
 package io.millrace.client.produce;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;

@@ -1,9 +1,9 @@
 package io.millrace.client.produce;
 
 import io.millrace.client.cluster.TopicImage;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import io.millrace.record.RecordHeader;
 import io.millrace.record.ReservedHeaders;
 import io.millrace.v1.Placement;

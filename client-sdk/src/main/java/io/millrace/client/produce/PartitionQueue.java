@@ -1,8 +1,8 @@
 package io.millrace.client.produce;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import io.millrace.record.RecordHeader;
 import java.util.ArrayDeque;
 import java.util.List;

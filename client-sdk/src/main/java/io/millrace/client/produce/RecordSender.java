@@ -2,10 +2,10 @@ package io.millrace.client.produce;
 
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.TopicImage;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import io.millrace.record.BatchBuilder;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.RecordHeader;

@@ -1,5 +1,6 @@
 package io.millrace.storage.file;
 
+import io.millrace.common.Directories;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

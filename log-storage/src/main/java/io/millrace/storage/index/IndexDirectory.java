@@ -1,8 +1,8 @@
 package io.millrace.storage.index;
 
+import io.millrace.common.Directories;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
-import io.millrace.storage.file.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

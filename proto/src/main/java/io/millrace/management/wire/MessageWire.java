@@ -1,9 +1,9 @@
 package io.millrace.management.wire;
 
 import com.google.protobuf.ByteString;
-import io.millrace.common.Faults;
 import io.millrace.management.ExchangeMessage;
 import io.millrace.management.MessageRequest;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.AmqpMessage;
 import io.millrace.v1.GetMessagesRequest;
 import io.millrace.v1.GetSettlement;

@@ -1,7 +1,7 @@
 package io.millrace.management.wire;
 
 import com.google.protobuf.ByteString;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.TableField;
 import java.time.Instant;
 import java.util.ArrayList;

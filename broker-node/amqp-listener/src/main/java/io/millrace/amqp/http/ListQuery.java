@@ -4,7 +4,7 @@ import com.google.common.base.Splitter;
 import com.google.common.collect.Lists;
 import io.millrace.broker.manage.JsonFields;
 import io.millrace.broker.name.NamePattern;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

@@ -5,10 +5,10 @@ import io.millrace.amqp.route.ExchangeKind;
 import io.millrace.amqp.wire.Names;
 import io.millrace.broker.manage.DefinitionFile;
 import io.millrace.broker.name.TopicName;
-import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.QueueDefinition;
+import io.millrace.protocol.Faults;
 
 /** Checks the exchanges and queues of a definitions file before the broker starts. Pure. */
 public final class DeclarationChecks implements DefinitionFile.Checks {

@@ -7,7 +7,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.queue.worker.DeliveryWindow;
 import io.millrace.broker.queue.worker.SendWindow;
 import io.millrace.broker.queue.worker.WorkerOptions;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.testing.SimulatedThread;
 import io.millrace.testing.Simulation;
 import java.util.ArrayDeque;

@@ -14,7 +14,7 @@ import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.ReplicaState;
 import io.millrace.broker.placement.Capacity;
 import io.millrace.broker.placement.Move;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

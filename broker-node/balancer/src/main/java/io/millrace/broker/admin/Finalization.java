@@ -12,7 +12,7 @@ import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.ops.BrokerStatus;
 import io.millrace.broker.ops.ClusterHealth;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import java.time.Duration;
 import java.util.Map;
 

@@ -6,8 +6,8 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.RecoveryChanges;
 import io.millrace.broker.peer.Discovery;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

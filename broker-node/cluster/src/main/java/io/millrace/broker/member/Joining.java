@@ -7,9 +7,9 @@ import io.millrace.broker.cluster.SecurityLevel;
 import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.broker.peer.Introduction;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 

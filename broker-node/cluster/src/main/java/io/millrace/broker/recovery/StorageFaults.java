@@ -1,8 +1,8 @@
 package io.millrace.broker.recovery;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import io.millrace.storage.StorageException;
 
 /** Converts the failures of a stopped replica's files to the faults that decide a command's exit code. Pure. */

@@ -4,7 +4,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.metadata.routing.Groups;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.OffsetAtTime;
 import io.millrace.replication.PartitionStatus;

@@ -13,7 +13,7 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.millrace.broker.cluster.Address;
 import io.millrace.broker.tls.PeerTls;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.netty.channel.ChannelOption;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

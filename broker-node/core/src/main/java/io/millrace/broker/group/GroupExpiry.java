@@ -1,9 +1,9 @@
 package io.millrace.broker.group;
 
 import io.millrace.broker.group.HomeGroups.HomeGroup;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
 import io.millrace.time.Time;

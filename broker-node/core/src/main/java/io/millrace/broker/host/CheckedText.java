@@ -1,8 +1,8 @@
 package io.millrace.broker.host;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.millrace.broker.host;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.ToLongFunction;

@@ -4,7 +4,7 @@ import com.google.common.collect.Maps;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Router;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;

@@ -1,12 +1,12 @@
 package io.millrace.broker.manage;
 
 import io.millrace.broker.name.Namespace;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.management.BindingDefinition;
 import io.millrace.management.ExchangeDefinition;
 import io.millrace.management.PolicyDefinition;
 import io.millrace.management.QueueDefinition;
+import io.millrace.protocol.Faults;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;

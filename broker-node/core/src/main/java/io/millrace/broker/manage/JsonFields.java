@@ -1,7 +1,7 @@
 package io.millrace.broker.manage;
 
-import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

@@ -2,9 +2,9 @@ package io.millrace.broker.produce;
 
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.state.PartitionId;
 import java.util.ArrayList;
 import java.util.Collections;

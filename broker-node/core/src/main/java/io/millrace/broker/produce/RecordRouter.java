@@ -3,7 +3,7 @@ package io.millrace.broker.produce;
 import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.produce.PlainRecords.Plain;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.record.KeyHash;
 import io.millrace.record.KeyRanges;
 import io.millrace.record.ReservedHeaders;

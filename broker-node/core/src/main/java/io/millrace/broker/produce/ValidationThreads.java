@@ -1,7 +1,7 @@
 package io.millrace.broker.produce;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.Compression;
 import io.millrace.record.DecodeLimits;

@@ -1,7 +1,7 @@
 package io.millrace.broker.verify;
 
-import io.millrace.common.Faults;
 import io.millrace.internal.v1.DamagedRun;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.extent.ScanVisitor;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Partition;

@@ -1,9 +1,9 @@
 package io.millrace.broker.login;
 
 import io.millrace.broker.access.TokenText;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.output.AtomicFile;
+import io.millrace.protocol.Faults;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -19,7 +19,7 @@ import com.nimbusds.jwt.proc.ExpiredJWTException;
 import io.millrace.broker.access.Credential;
 import io.millrace.broker.access.User;
 import io.millrace.broker.config.BrokerConfig;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import java.text.ParseException;
 import java.time.Duration;
 import java.time.InstantSource;

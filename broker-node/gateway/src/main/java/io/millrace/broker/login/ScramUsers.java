@@ -7,7 +7,7 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.access.ScramVerifier;
 import io.millrace.broker.access.User;
 import io.millrace.broker.metadata.replica.MetadataShard;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.millrace.broker.tls;
 
 import io.millrace.broker.config.BrokerConfig;
-import io.millrace.common.Faults;
+import io.millrace.common.Directories;
 import io.millrace.error.ErrorCode;
 import io.millrace.output.AtomicFile;
-import io.millrace.storage.file.Directories;
+import io.millrace.protocol.Faults;
 import io.millrace.tls.Authority;
 import io.millrace.tls.Identity;
 import io.millrace.tls.Pem;

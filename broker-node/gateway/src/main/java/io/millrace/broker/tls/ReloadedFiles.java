@@ -1,8 +1,8 @@
 package io.millrace.broker.tls;
 
 import io.millrace.broker.periodic.FailureCauses;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;

@@ -2,12 +2,12 @@ package io.millrace.kafka.source;
 
 import com.google.common.base.Ascii;
 import com.google.common.base.Throwables;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.LinkQuery;
 import io.millrace.mirror.source.SourceConnector;
 import io.millrace.mirror.source.SourceFiles;
+import io.millrace.protocol.Faults;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -3,11 +3,11 @@ package io.millrace.kafka.model;
 import static io.millrace.testing.Simulation.MILLIS;
 
 import io.millrace.broker.metadata.routing.Waiting;
-import io.millrace.common.Faults;
 import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import io.millrace.testing.Simulation;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;

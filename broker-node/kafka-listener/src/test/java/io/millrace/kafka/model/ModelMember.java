@@ -3,10 +3,10 @@ package io.millrace.kafka.model;
 import static io.millrace.kafka.model.ModelTopic.INPUT;
 
 import com.google.protobuf.ByteString;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.kafka.group.state.Join;
 import io.millrace.kafka.group.state.Snapshot;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.millrace.broker.access;
 
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,7 @@
 package io.millrace.broker.leader;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

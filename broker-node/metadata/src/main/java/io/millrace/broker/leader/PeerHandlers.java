@@ -1,8 +1,8 @@
 package io.millrace.broker.leader;
 
 import io.grpc.MethodDescriptor;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;

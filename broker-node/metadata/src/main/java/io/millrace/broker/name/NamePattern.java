@@ -1,7 +1,7 @@
 package io.millrace.broker.name;
 
-import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.regex.Matcher;

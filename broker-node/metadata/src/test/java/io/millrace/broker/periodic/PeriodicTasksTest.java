@@ -8,7 +8,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.time.Time;
 import java.time.Duration;
 import java.util.List;

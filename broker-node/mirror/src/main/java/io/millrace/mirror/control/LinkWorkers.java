@@ -6,7 +6,7 @@ import io.millrace.broker.controller.Controller;
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.broker.periodic.TaskScheduler;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

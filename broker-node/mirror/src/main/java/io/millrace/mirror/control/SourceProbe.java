@@ -2,7 +2,6 @@ package io.millrace.mirror.control;
 
 import io.millrace.broker.metadata.link.LinkEntry;
 import io.millrace.broker.metadata.routing.Router;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.internal.v1.PeerServiceGrpc;
@@ -10,6 +9,7 @@ import io.millrace.internal.v1.ProbeSourceRequest;
 import io.millrace.internal.v1.ProbeSourceResponse;
 import io.millrace.mirror.source.MirrorSource;
 import io.millrace.mirror.source.SourceFiles;
+import io.millrace.protocol.Faults;
 import java.time.Duration;
 import java.util.Set;
 import java.util.SortedMap;

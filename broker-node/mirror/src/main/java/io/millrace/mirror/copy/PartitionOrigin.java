@@ -1,13 +1,13 @@
 package io.millrace.mirror.copy;
 
 import io.millrace.broker.metadata.link.Mirror;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourcePartition;
 import io.millrace.mirror.source.SourceReader.Target;
 import io.millrace.mirror.source.SourceTopic;
+import io.millrace.protocol.Faults;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package io.millrace.mirror.copy;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.mirror.source.MirrorSource.Bounds;
@@ -12,6 +11,7 @@ import io.millrace.mirror.source.SourceReader.Fetched;
 import io.millrace.mirror.source.SourceReader.Reply;
 import io.millrace.mirror.source.SourceReader.Target;
 import io.millrace.mirror.source.SourceTopic;
+import io.millrace.protocol.Faults;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;

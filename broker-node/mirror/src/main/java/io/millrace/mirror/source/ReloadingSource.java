@@ -2,10 +2,10 @@ package io.millrace.mirror.source;
 
 import io.millrace.broker.access.Rule;
 import io.millrace.broker.name.Namespace;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.PartitionDetails;
 import io.millrace.mirror.source.MirrorSource.GroupKind;
+import io.millrace.protocol.Faults;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

@@ -1,10 +1,10 @@
 package io.millrace.mirror.source;
 
 import io.millrace.broker.metadata.topic.TopicConfigs;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.LinkQuery;
+import io.millrace.protocol.Faults;
 import io.millrace.text.Utf8Text;
 import io.millrace.time.Time;
 import java.io.IOException;

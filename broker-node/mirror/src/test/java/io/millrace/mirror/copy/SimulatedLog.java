@@ -1,8 +1,8 @@
 package io.millrace.mirror.copy;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.mirror.copy.CommittedBatches.Batch;
+import io.millrace.protocol.Faults;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -1,6 +1,5 @@
 package io.millrace.mirror.copy;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.mirror.source.EpochEnd;
 import io.millrace.mirror.source.MirrorSource.Bounds;
@@ -8,6 +7,7 @@ import io.millrace.mirror.source.SourceCluster;
 import io.millrace.mirror.source.SourcePartition;
 import io.millrace.mirror.source.SourceReader;
 import io.millrace.mirror.source.SourceTopic;
+import io.millrace.protocol.Faults;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,10 +1,10 @@
 package io.millrace.broker.start;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.objects.StoreSettings;
 import io.millrace.objects.format.CombinedStore;
 import io.millrace.objects.store.ObjectStore;
+import io.millrace.protocol.Faults;
 import io.millrace.tiered.read.RemoteReadBuffer;
 import io.millrace.tiered.read.StoredBlocks;
 import io.millrace.tiered.repository.MeteredStore;

@@ -1,11 +1,11 @@
 package io.millrace.tiered.admin;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStore;
 import io.millrace.objects.store.ObjectStoreException;
 import io.millrace.objects.store.ObjectStoreException.Kind;
+import io.millrace.protocol.Faults;
 import io.millrace.text.Quote;
 import io.millrace.tiered.repository.Repositories;
 import io.millrace.v1.ListRepositoriesResponse;

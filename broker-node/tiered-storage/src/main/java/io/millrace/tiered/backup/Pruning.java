@@ -2,7 +2,6 @@ package io.millrace.tiered.backup;
 
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.replica.MetadataTerm;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.RestoreRow;
@@ -10,6 +9,7 @@ import io.millrace.objects.format.Manifest;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.tiered.gc.DeadPacks;
 import io.millrace.tiered.gc.PackSurvey;

@@ -2,10 +2,10 @@ package io.millrace.tiered.read;
 
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Router;
-import io.millrace.common.Faults;
 import io.millrace.internal.v1.DiskExcessRequest;
 import io.millrace.internal.v1.DiskExcessResponse;
 import io.millrace.internal.v1.PeerServiceGrpc;
+import io.millrace.protocol.Faults;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

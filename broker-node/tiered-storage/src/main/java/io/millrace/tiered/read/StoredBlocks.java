@@ -1,9 +1,9 @@
 package io.millrace.tiered.read;
 
-import io.millrace.common.Faults;
 import io.millrace.error.Fault;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.extent.ExtentReader;
 import io.millrace.replication.extent.ExtentReader.Damage;
 import io.millrace.storage.PackId;

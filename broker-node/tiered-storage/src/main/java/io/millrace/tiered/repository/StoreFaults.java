@@ -1,12 +1,12 @@
 package io.millrace.tiered.repository;
 
 import com.google.common.base.Throwables;
-import io.millrace.common.Faults;
 import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.protocol.Faults;
 import io.millrace.storage.StorageException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;

@@ -1,11 +1,11 @@
 package io.millrace.tiered.restore;
 
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.common.Faults;
 import io.millrace.error.FaultException;
 import io.millrace.objects.format.ManifestId;
 import io.millrace.objects.format.Repository;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.protocol.Faults;
 import io.millrace.text.Quote;
 import io.millrace.tiered.repository.Repositories;
 import java.time.Instant;

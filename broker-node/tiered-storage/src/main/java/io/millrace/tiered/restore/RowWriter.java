@@ -2,9 +2,9 @@ package io.millrace.tiered.restore;
 
 import io.millrace.backup.v1.SnapshotEntry;
 import io.millrace.broker.metadata.routing.ShardCommands;
-import io.millrace.common.Faults;
 import io.millrace.internal.v1.RestoreRowsCommand;
 import io.millrace.internal.v1.RestoreRowsCommand.Part;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.state.CommandResult;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.ShardCommand;

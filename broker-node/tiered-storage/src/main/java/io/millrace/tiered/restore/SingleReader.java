@@ -1,8 +1,8 @@
 package io.millrace.tiered.restore;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.protocol.Faults;
 import io.millrace.tiered.repository.Repositories;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;

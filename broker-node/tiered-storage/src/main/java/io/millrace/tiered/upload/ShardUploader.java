@@ -2,11 +2,11 @@ package io.millrace.tiered.upload;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.backup.v1.SnapshotEntry;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.internal.v1.AwaitBackupResponse;
 import io.millrace.objects.format.SnapshotPart;
 import io.millrace.objects.format.SnapshotWriter;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.shard.ShardSnapshot;
 import io.millrace.replication.state.Partition;

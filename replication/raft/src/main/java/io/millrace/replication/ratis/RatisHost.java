@@ -1,6 +1,7 @@
 package io.millrace.replication.ratis;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.common.Directories;
 import io.millrace.common.Threads;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
@@ -17,7 +18,6 @@ import io.millrace.replication.ratis.recovery.RaftLogRecovery;
 import io.millrace.replication.ratis.transport.RaftPort;
 import io.millrace.storage.FailStop;
 import io.millrace.storage.StorageException;
-import io.millrace.storage.file.Directories;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -8,7 +8,7 @@ import io.millrace.broker.access.Token;
 import io.millrace.broker.access.User;
 import io.millrace.broker.login.UnreadyClients;
 import io.millrace.broker.name.Namespace;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.AccessOperation;
 import io.millrace.v1.AccessResourceKind;
 import io.millrace.v1.AccessRule;

@@ -16,7 +16,7 @@ import io.millrace.broker.reassign.Progress;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Unary;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.BalanceServiceGrpc;
 import io.millrace.v1.ColocateTopicRequest;
 import io.millrace.v1.ColocateTopicResponse;

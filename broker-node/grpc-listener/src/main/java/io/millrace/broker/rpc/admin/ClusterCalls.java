@@ -24,7 +24,7 @@ import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Gate;
 import io.millrace.broker.settings.ClusterSettings;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.CanStopBrokerRequest;
 import io.millrace.v1.CanStopBrokerResponse;

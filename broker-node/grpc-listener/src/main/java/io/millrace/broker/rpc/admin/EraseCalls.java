@@ -8,7 +8,7 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Gate;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.clean.Erasure.Target;
 import io.millrace.v1.EraseRecordsRequest;
 import io.millrace.v1.EraseRecordsResponse;

@@ -8,7 +8,7 @@ import io.millrace.broker.quota.QuotaAdmin;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.Unary;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.AlterQuotasRequest;
 import io.millrace.v1.AlterQuotasResponse;
 import io.millrace.v1.ListQuotasRequest;

@@ -2,7 +2,7 @@ package io.millrace.broker.rpc.call;
 
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.PartitionRange;
 import java.util.ArrayList;
 import java.util.List;

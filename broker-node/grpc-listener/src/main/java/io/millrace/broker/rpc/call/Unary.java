@@ -2,8 +2,8 @@ package io.millrace.broker.rpc.call;
 
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;

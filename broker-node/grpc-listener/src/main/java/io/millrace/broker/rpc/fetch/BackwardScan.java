@@ -1,8 +1,8 @@
 package io.millrace.broker.rpc.fetch;
 
 import io.millrace.broker.buffer.ConnectionBuffers;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import io.millrace.record.BatchReader;
 import io.millrace.v1.PartitionRange;
 import io.millrace.v1.SubscribeResponse;

@@ -2,7 +2,7 @@ package io.millrace.broker.rpc.fetch;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.schemas.decode.Decoded;
 import io.millrace.schemas.decode.RecordDecoder;
 import io.millrace.v1.DecodeRequest;

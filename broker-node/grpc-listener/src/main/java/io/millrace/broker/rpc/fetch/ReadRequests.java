@@ -1,7 +1,7 @@
 package io.millrace.broker.rpc.fetch;
 
 import io.millrace.broker.metadata.image.Topic;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.replay.Bound;
 import io.millrace.v1.ReadRequest;
 import io.millrace.v1.StartPoint;

@@ -16,7 +16,7 @@ import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.FetchReply;
 import io.millrace.broker.rpc.call.WireBytes;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.Isolation;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;

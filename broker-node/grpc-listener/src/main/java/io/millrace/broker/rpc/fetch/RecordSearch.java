@@ -2,8 +2,8 @@ package io.millrace.broker.rpc.fetch;
 
 import io.millrace.broker.buffer.ConnectionBuffers;
 import io.millrace.broker.rpc.call.Deadlines;
-import io.millrace.common.Faults;
 import io.millrace.management.wire.SearchLimits;
+import io.millrace.protocol.Faults;
 import io.millrace.schemas.decode.RecordDecoder;
 import io.millrace.v1.FetchPart;
 import io.millrace.v1.FetchRequest;

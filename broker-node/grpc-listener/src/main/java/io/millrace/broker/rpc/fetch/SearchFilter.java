@@ -3,7 +3,7 @@ package io.millrace.broker.rpc.fetch;
 import io.millrace.broker.fetch.FieldPattern;
 import io.millrace.broker.fetch.KeyPattern;
 import io.millrace.broker.fetch.TextPattern;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.record.RecordContent;
 import io.millrace.record.RecordHeader;
 import io.millrace.schemas.decode.Decoded;

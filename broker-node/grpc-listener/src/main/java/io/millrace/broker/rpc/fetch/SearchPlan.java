@@ -4,7 +4,7 @@ import io.millrace.broker.metadata.image.Placement;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.produce.RecordRouter;
 import io.millrace.broker.rpc.call.PartitionRanges;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.v1.PartitionRange;
 import io.millrace.v1.SearchRequest;
 import io.millrace.v1.StartPoint;

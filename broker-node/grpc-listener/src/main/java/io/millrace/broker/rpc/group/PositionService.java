@@ -18,7 +18,7 @@ import io.millrace.broker.rpc.call.StartPoints;
 import io.millrace.broker.rpc.call.Unary;
 import io.millrace.broker.rpc.call.WireBytes;
 import io.millrace.broker.rpc.transport.RequestMemory;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.state.Position;
 import io.millrace.replication.state.ShardCommand;

@@ -14,7 +14,7 @@ import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.ForwardMark;
 import io.millrace.broker.rpc.transport.RequestMemory;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.record.RecordHeader;
 import io.millrace.replication.state.PositionMove;
 import io.millrace.v1.CommitPart;

@@ -4,7 +4,7 @@ import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.produce.PlainRecords;
 import io.millrace.broker.transaction.TransactionInspector;
 import io.millrace.broker.transaction.TransactionWrite;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.state.transaction.ProducerEpoch;
 import io.millrace.replication.state.transaction.Transaction;
 import io.millrace.v1.TransactionAck;

@@ -1,6 +1,6 @@
 package io.millrace.broker.rpc.schema;
 
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.schemas.registry.SchemaCatalog;
 import io.millrace.schemas.state.SchemaSource;
 import io.millrace.schemas.state.SchemaVersion;

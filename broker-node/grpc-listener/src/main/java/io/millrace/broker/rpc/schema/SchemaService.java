@@ -5,7 +5,7 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Errors;
 import io.millrace.broker.rpc.call.PooledCalls;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.state.RegistryException;
 import io.millrace.v1.AdoptSchemasRequest;

@@ -1,7 +1,7 @@
 package io.millrace.broker.rpc.schema;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import io.millrace.schemas.format.SchemaType;
 import io.millrace.schemas.registry.SchemaRegistry;
 import io.millrace.schemas.state.RegistryError;

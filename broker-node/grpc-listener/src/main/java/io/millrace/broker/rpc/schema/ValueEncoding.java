@@ -1,7 +1,7 @@
 package io.millrace.broker.rpc.schema;
 
 import com.google.protobuf.ByteString;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.schemas.format.InvalidDataException;
 import io.millrace.schemas.format.ParsedSchema;
 import io.millrace.v1.EncodeValuesRequest;

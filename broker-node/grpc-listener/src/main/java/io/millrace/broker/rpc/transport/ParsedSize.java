@@ -7,10 +7,10 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Lane;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.millrace.kafka.api.share;
 
 import io.millrace.broker.share.Acknowledgement;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.queue.QueueChange.Kind;
 import java.util.ArrayList;

@@ -2,12 +2,12 @@ package io.millrace.broker.metadata.backup;
 
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterables;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.BackupRow;
 import io.millrace.internal.v1.BackupRow.Verification;
 import io.millrace.internal.v1.RestoreRow;
+import io.millrace.protocol.Faults;
 import io.millrace.storage.PackId;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

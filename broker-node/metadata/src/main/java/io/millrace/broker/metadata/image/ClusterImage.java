@@ -254,6 +254,21 @@ public record ClusterImage(
         return leader == null ? "" : leader.rack();
     }
 
+    /** Returns whether the cluster's formats have this capability, so that every broker can read what it stores. */
+    public boolean has(Formats.Capability capability) {
+        return formats >= capability.formats();
+    }
+
+    /**
+     * Checks that the cluster's formats have a capability.
+     *
+     * @param operation begins the message, such as "Adding partitions"
+     * @throws io.millrace.error.FaultException UNSUPPORTED_VERSION until the upgrade is finalized
+     */
+    public void require(Formats.Capability capability, String operation) {
+        Formats.require(capability.formats(), this, operation);
+    }
+
     /** Makes brokers write newer formats from now on. This cannot be reverted. */
     public Outcome raiseFormats(int newer) {
         return newer <= formats

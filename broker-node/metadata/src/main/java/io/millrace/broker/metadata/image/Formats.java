@@ -1,7 +1,7 @@
 package io.millrace.broker.metadata.image;
 
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 
 /**
  * The version number of all formats that one build writes and another one reads. These are entries of the logs, rows
@@ -21,8 +21,28 @@ public final class Formats {
     /** Adds commands and fields for backups and mirrors. */
     public static final int FOURTH = 4;
 
+    /** A broker raises older formats to these before it serves clients. */
+    public static final int OLDEST = 4;
+
     /** The newest number that this build knows. */
-    public static final int NEWEST = FOURTH;
+    public static final int NEWEST = 5;
+
+    /** A change of what is stored, with the first formats that have it. Writers check it with {@link ClusterImage#has}. */
+    public enum Capability {
+        /** The deletion of a user is remembered. */
+        DELETED_USERS(3);
+
+        private final int formats;
+
+        Capability(int formats) {
+            this.formats = formats;
+        }
+
+        /** Returns the first formats that have this capability. */
+        public int formats() {
+            return formats;
+        }
+    }
 
     private Formats() {}
 

@@ -1,7 +1,7 @@
 package io.millrace.broker.metadata.image;
 
 import com.google.protobuf.ByteString;
-import io.millrace.common.Faults;
+import io.millrace.protocol.Faults;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.UUID;

@@ -2,8 +2,8 @@ package io.millrace.broker.metadata.image;
 
 import com.google.common.base.Ascii;
 import io.millrace.broker.config.Spelling;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.state.Retention;
 import java.util.Collection;
 import java.util.List;

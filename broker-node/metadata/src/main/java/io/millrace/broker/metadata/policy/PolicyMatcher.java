@@ -1,9 +1,9 @@
 package io.millrace.broker.metadata.policy;
 
 import io.millrace.broker.name.NamePattern;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 
 /**
  * Matches names against policies, with one limit of steps for a whole operation. Used by one thread.

@@ -1,9 +1,9 @@
 package io.millrace.broker.metadata.quota;
 
 import io.millrace.broker.name.Namespace;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.protocol.Faults;
 import java.util.Arrays;
 
 /**

@@ -2,12 +2,12 @@ package io.millrace.broker.metadata.replica;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.millrace.broker.metadata.routing.MetadataChange;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.CommandList;
 import io.millrace.internal.v1.MetadataEntry;
+import io.millrace.protocol.Faults;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;

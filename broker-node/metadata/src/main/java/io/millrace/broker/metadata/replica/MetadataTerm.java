@@ -2,9 +2,9 @@ package io.millrace.broker.metadata.replica;
 
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.MetadataChange;
-import io.millrace.common.Faults;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import io.millrace.replication.Leadership;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

@@ -1,10 +1,10 @@
 package io.millrace.broker.metadata.routing;
 
-import io.millrace.common.Faults;
 import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
+import io.millrace.protocol.Faults;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

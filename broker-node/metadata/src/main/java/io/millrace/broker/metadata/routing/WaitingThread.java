@@ -2,9 +2,9 @@ package io.millrace.broker.metadata.routing;
 
 import com.google.common.base.Throwables;
 import io.millrace.broker.leader.CallClock;
-import io.millrace.common.Faults;
 import io.millrace.common.Futures;
 import io.millrace.error.ErrorCode;
+import io.millrace.protocol.Faults;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -1,11 +1,11 @@
 package io.millrace.replication.ratis.recovery;
 
+import io.millrace.common.Directories;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.ratis.recovery.RaftLogFile.Entry;
 import io.millrace.replication.ratis.recovery.RaftLogFile.Name;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
-import io.millrace.storage.file.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.millrace.replication.ratis.recovery;
 
-import io.millrace.storage.file.Directories;
+import io.millrace.common.Directories;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package io.millrace.replication.ratis.recovery;
 
+import io.millrace.common.Directories;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.checkpoint.RaftFiles;
 import io.millrace.replication.ratis.RaftGroupSpec;
@@ -7,7 +8,6 @@ import io.millrace.replication.ratis.recovery.RaftLogFile.Entry;
 import io.millrace.replication.ratis.recovery.RaftLogFile.Name;
 import io.millrace.storage.StorageException;
 import io.millrace.storage.StorageException.Kind;
-import io.millrace.storage.file.Directories;
 import io.millrace.storage.file.DiskFiles;
 import io.millrace.storage.file.SmallFile;
 import java.io.IOException;
