@@ -19,7 +19,7 @@
     </dependency>
     <dependency>
       <groupId>io.millrace</groupId>
-      <artifactId>millrace-proto</artifactId>
+      <artifactId>millrace-common</artifactId>
     </dependency>
     <dependency>
       <groupId>io.millrace</groupId>
