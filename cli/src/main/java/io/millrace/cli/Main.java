@@ -32,7 +32,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** The entry point of the command line tool. */
 public final class Main {
     private static final List<String> SELECTIONS = List.of("--range", "--partition", "--partitions");
-    private static final List<String> REMOVING_COMMANDS = List.of("dead", "purge", "redrive", "trim");
 
     private Main() {}
 
@@ -125,18 +124,12 @@ public final class Main {
         return line;
     }
 
-    /**
-     * With unset variables, {@code --range $A,$B} is the same as no option, and selects everything. Commands that
-     * remove records refuse it. The others only warn, because scripts may rely on it.
-     */
+    /** With unset variables, {@code --range $A,$B} would be the same as no option, and select everything. */
     private static void checkSelections(CommandLine command) {
         for (OptionSpec option : command.getParseResult().matchedOptions()) {
             if (SELECTIONS.contains(option.longestName())
                     && option.stringValues().isEmpty()) {
-                if (REMOVING_COMMANDS.contains(command.getCommandName())) {
-                    throw new ParameterException(command, option.longestName() + " requires at least one value");
-                }
-                command.getErr().println("millrace: " + option.longestName() + " has no value, and is ignored");
+                throw new ParameterException(command, option.longestName() + " requires at least one value");
             }
         }
     }

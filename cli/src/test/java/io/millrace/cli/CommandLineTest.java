@@ -196,7 +196,6 @@ class CommandLineTest {
                 "search t --key-partition-only                       | requires --key",
                 "search t --since soon                               | --since soon",
                 "queue browse q --ready --dead                       | specify one of",
-                "queue dead q --redrive --discard                    | not both",
                 "queue redrive q --exact-reason a --rate 5           | cannot be combined",
                 "queue purge q --exact-reason a --yes                | require --dead",
                 "queue purge q --dead --range 0 --reason a --yes     | cannot be combined",

@@ -105,8 +105,7 @@ class OptionAliasesTest {
                 "queue dead q --discard --range , | --range requires at least one value",
                 "queue purge q --dead --range , | --range requires at least one value",
                 "topic trim t --before end --partition , --yes | --partitions requires at least one value",
-                "search t --range , --max 0 | --range has no value, and is ignored",
-                "search t --range , --max 0 | must be 1 or more",
+                "search t --range , | --range requires at least one value",
                 "queue purge q --dead --range 0:1, | specify either --yes",
                 "topic erase t --partitions 0 --offset 1 | use --yes"
             })

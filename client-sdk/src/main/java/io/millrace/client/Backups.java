@@ -103,48 +103,7 @@ public final class Backups {
             long newestAgeMillis,
             @Nullable Verification verification,
             List<Dependency> dependencies,
-            Offload offload) {
-        /** Creates a status without a verification or dependencies. */
-        public Status(
-                State state,
-                String url,
-                String repository,
-                @Nullable RestorePoint oldest,
-                @Nullable RestorePoint newest,
-                long lagMillis,
-                long backlogBytes,
-                String error,
-                @Nullable Instant errorSince,
-                int pendingErasures,
-                List<Lock> locks,
-                long liveBytes,
-                long deadBytes,
-                long intervalMillis,
-                long retentionMillis,
-                Restore.@Nullable Progress restore) {
-            this(
-                    state,
-                    url,
-                    repository,
-                    oldest,
-                    newest,
-                    lagMillis,
-                    backlogBytes,
-                    error,
-                    errorSince,
-                    pendingErasures,
-                    locks,
-                    liveBytes,
-                    deadBytes,
-                    intervalMillis,
-                    retentionMillis,
-                    restore,
-                    0,
-                    null,
-                    List.of(),
-                    new Offload(false, 0, 0, List.of()));
-        }
-    }
+            Offload offload) {}
 
     /**
      * The records that only the object store has. Sizes count one replica.
@@ -152,7 +111,7 @@ public final class Backups {
      * @param complete whether every shard was checked. If not, the sizes are lower bounds
      * @param recallBytes the part that is still to be recalled to the disks, because its topics have {@code offload=off}
      * @param recallObstacles why some of these records are not recalled now
-     * @param offloadingTopicCount the number of topics with {@code offload=on}, also by default; 0 from a broker of 0.4
+     * @param offloadingTopicCount the number of topics with {@code offload=on}, also by default
      * @param offloadingTopics the first 10 of these topics, by name
      */
     public record Offload(
@@ -161,12 +120,7 @@ public final class Backups {
             long recallBytes,
             List<String> recallObstacles,
             int offloadingTopicCount,
-            List<String> offloadingTopics) {
-        /** Creates a status without offloading topics. */
-        public Offload(boolean complete, long offloadedBytes, long recallBytes, List<String> recallObstacles) {
-            this(complete, offloadedBytes, recallBytes, recallObstacles, 0, List.of());
-        }
-    }
+            List<String> offloadingTopics) {}
 
     /**
      * The last verification of the newest restore point, by {@link #verify} or by the cluster's periodic sample.

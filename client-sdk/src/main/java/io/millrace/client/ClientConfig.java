@@ -60,34 +60,6 @@ public record ClientConfig(
                 "reconnect.backoff.max.millis", reconnectBackoffMax, Duration.ofMillis(1), Duration.ofMinutes(10));
     }
 
-    /** Creates a configuration without a token, TLS or a namespace. */
-    public ClientConfig(
-            String bootstrap,
-            boolean forward,
-            String clientId,
-            Duration requestTimeout,
-            Duration connectTimeout,
-            Duration metadataMaxAge,
-            Duration reconnectBackoff,
-            Duration reconnectBackoffMax,
-            ProducerConfig producer,
-            ConsumerConfig consumer) {
-        this(
-                bootstrap,
-                forward,
-                clientId,
-                requestTimeout,
-                connectTimeout,
-                metadataMaxAge,
-                reconnectBackoff,
-                reconnectBackoffMax,
-                producer,
-                consumer,
-                new TokenSource.Fixed(""),
-                null,
-                "");
-    }
-
     public static Builder builder() {
         return new Builder();
     }

@@ -13,11 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param version the software version of the responding broker
  * @param protocol the wire protocol version
  * @param formats the format version that the cluster writes; see {@link Admin#finalizeFormats}
- * @param now the current time on the responding broker; null for older brokers
- * @param tolerance how many brokers and racks the cluster can lose, or null if an older broker responded or the user may
- *     not describe the cluster
- * @param settingDifferences one message for each cluster-wide setting that differs between the brokers; empty if an older
- *     broker responded or the user may not see the settings
+ * @param now the current time on the responding broker
+ * @param tolerance how many brokers and racks the cluster can lose, or null if the user may not describe the cluster
+ * @param settingDifferences one message for each cluster-wide setting that differs between the brokers; empty if the user
+ *     may not see the settings
  */
 public record ClusterDescription(
         String id,
@@ -37,35 +36,6 @@ public record ClusterDescription(
         moves = List.copyOf(moves);
         problems = List.copyOf(problems);
         settingDifferences = List.copyOf(settingDifferences);
-    }
-
-    /** Creates a description without differences of settings. */
-    public ClusterDescription(
-            String id,
-            List<Broker> brokers,
-            List<Shard> shards,
-            List<Move> moves,
-            List<String> problems,
-            String version,
-            int protocol,
-            int formats,
-            @Nullable Instant now,
-            @Nullable Tolerance tolerance) {
-        this(id, brokers, shards, moves, problems, version, protocol, formats, now, tolerance, List.of());
-    }
-
-    /** Creates a description without the tolerance. */
-    public ClusterDescription(
-            String id,
-            List<Broker> brokers,
-            List<Shard> shards,
-            List<Move> moves,
-            List<String> problems,
-            String version,
-            int protocol,
-            int formats,
-            @Nullable Instant now) {
-        this(id, brokers, shards, moves, problems, version, protocol, formats, now, null);
     }
 
     /**
@@ -106,13 +76,12 @@ public record ClusterDescription(
     /**
      * A broker and its advertised address.
      *
-     * @param state {@code active}, {@code draining} or {@code removed}; empty if an older broker responded
+     * @param state {@code active}, {@code draining} or {@code removed}
      * @param reachable whether the responding broker has recently received a message from it
      * @param version its software version; empty if it is unreachable
      * @param formats the newest format version that it supports; 0 if it is unreachable
      * @param kafka the addresses advertised to Kafka clients, as {@code host:port}
-     * @param security its {@code security} setting at its last startup: {@code off}, {@code brokers} or {@code on};
-     *     empty if an older broker responded
+     * @param security its {@code security} setting at its last startup: {@code off}, {@code brokers} or {@code on}
      */
     public record Broker(
             int id,
@@ -127,19 +96,6 @@ public record ClusterDescription(
             String security) {
         public Broker {
             kafka = List.copyOf(kafka);
-        }
-
-        /** Creates a broker description without Kafka addresses. */
-        public Broker(
-                int id,
-                String host,
-                int port,
-                String rack,
-                String state,
-                boolean reachable,
-                String version,
-                int formats) {
-            this(id, host, port, rack, state, reachable, version, formats, List.of(), "");
         }
     }
 

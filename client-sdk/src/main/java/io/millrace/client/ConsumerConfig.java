@@ -49,32 +49,6 @@ public record ConsumerConfig(
         Settings.within("the length of rack", rack.length(), 0, Short.MAX_VALUE);
     }
 
-    /** Creates a configuration without a rack. */
-    public ConsumerConfig(
-            long prefetchBytes,
-            int fetchBytes,
-            int partitionFetchBytes,
-            int minBytes,
-            Duration maxWait,
-            Duration requestTimeout,
-            int maxPollRecords,
-            OutOfRange outOfRange,
-            Duration troubleTimeout,
-            Isolation isolation) {
-        this(
-                prefetchBytes,
-                fetchBytes,
-                partitionFetchBytes,
-                minBytes,
-                maxWait,
-                requestTimeout,
-                maxPollRecords,
-                outOfRange,
-                troubleTimeout,
-                isolation,
-                "");
-    }
-
     public static Builder builder() {
         return new Builder();
     }

@@ -24,11 +24,6 @@ public record ErasureReceipt(
         links = List.copyOf(links);
     }
 
-    /** Creates the receipt of a cluster without backups and links. */
-    public ErasureReceipt(List<Partition> partitions, List<Replica> replicas) {
-        this(partitions, replicas, null, List.of());
-    }
-
     /**
      * The copies of the erased records in the object store.
      *
@@ -40,11 +35,6 @@ public record ErasureReceipt(
         public Backups {
             keptBy = List.copyOf(keptBy);
             keptByBucket = List.copyOf(keptByBucket);
-        }
-
-        /** Describes copies that no setting of the bucket keeps. */
-        public Backups(@Nullable Instant until, List<String> keptBy) {
-            this(until, keptBy, List.of());
         }
     }
 

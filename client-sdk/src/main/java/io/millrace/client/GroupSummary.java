@@ -10,11 +10,6 @@ package io.millrace.client;
 public record GroupSummary(
         String name, String id, State state, int members, int ownedPartitions, int pausedPartitions, String protocol) {
 
-    /** Creates a summary without a protocol. */
-    public GroupSummary(String name, String id, State state, int members, int ownedPartitions, int pausedPartitions) {
-        this(name, id, state, members, ownedPartitions, pausedPartitions, "");
-    }
-
     public enum State {
         /** The group has no members. Consumers may still claim partitions for it. */
         EMPTY,

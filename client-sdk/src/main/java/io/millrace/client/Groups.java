@@ -73,9 +73,8 @@ public final class Groups {
         List<String> problems = new ArrayList<>(response.getProblemsList());
         for (var group : response.getGroupsList()) {
             if (!group.hasLag()) {
-                problems.add(
-                        "The lag of group " + group.getName()
-                                + " is unknown: a broker did not respond in time, or runs an older release. Describe the group instead.");
+                problems.add("The lag of group " + group.getName()
+                        + " is unknown: a broker did not respond in time. Describe the group instead.");
             }
             group.getLag()
                     .getTopicsList()

@@ -13,11 +13,6 @@ import java.util.Optional;
  */
 public record LinkDescription(
         Link link, String problem, List<MirrorTopic> topics, List<String> warnings, List<String> aclCommands) {
-    /** Creates a description without warnings and commands. */
-    public LinkDescription(Link link, String problem, List<MirrorTopic> topics) {
-        this(link, problem, topics, List.of(), List.of());
-    }
-
     /** Returns the topic that has this name in this cluster. */
     public Optional<MirrorTopic> topic(String name) {
         return topics.stream().filter(topic -> topic.name().equals(name)).findFirst();

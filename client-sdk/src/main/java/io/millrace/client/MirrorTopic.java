@@ -31,32 +31,6 @@ public record MirrorTopic(
         List<Partition> partitions,
         List<MirrorComparison> comparisons) {
 
-    /** Creates a topic without comparisons. */
-    public MirrorTopic(
-            String name,
-            String sourceName,
-            State state,
-            int partitionCount,
-            OptionalLong lag,
-            OptionalLong behindMillis,
-            int groups,
-            String problem,
-            List<String> skippedSettings,
-            List<Partition> partitions) {
-        this(
-                name,
-                sourceName,
-                state,
-                partitionCount,
-                lag,
-                behindMillis,
-                groups,
-                problem,
-                skippedSettings,
-                partitions,
-                List.of());
-    }
-
     /** Who writes to the topic. */
     public enum State {
         /** The link has not created the topic: not yet, or because of a problem. */

@@ -27,22 +27,6 @@ public record PartitionDescription(
         Retention retention,
         long offloadedBytes) {
 
-    /** Creates the description of a partition whose records are all on the brokers. */
-    public PartitionDescription(
-            int partition,
-            int shard,
-            int leader,
-            int leaderEpoch,
-            long keyLow,
-            long keyHigh,
-            long logStart,
-            long logEnd,
-            long records,
-            long bytes,
-            Retention retention) {
-        this(partition, shard, leader, leaderEpoch, keyLow, keyHigh, logStart, logEnd, records, bytes, retention, 0);
-    }
-
     /**
      * The retention status of the oldest records.
      *

@@ -34,19 +34,5 @@ public record QueueDescription(QueueSummary queue, List<Partition> partitions, L
             long expired,
             long surplus,
             long logEnd,
-            String waitReason) {
-        /** Creates the state of a partition that does not wait for the object store. */
-        public Partition(
-                int partition,
-                String problem,
-                long pending,
-                long returned,
-                long acked,
-                long dead,
-                long expired,
-                long surplus,
-                long logEnd) {
-            this(partition, problem, pending, returned, acked, dead, expired, surplus, logEnd, "");
-        }
-    }
+            String waitReason) {}
 }

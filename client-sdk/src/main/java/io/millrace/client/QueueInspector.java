@@ -6,7 +6,6 @@ import static io.millrace.v1.QueueServiceGrpc.getListConsumersMethod;
 import static io.millrace.v1.QueueServiceGrpc.getResolveDeadMessagesMethod;
 
 import io.millrace.client.transport.Unary;
-import io.millrace.error.ErrorCode;
 import io.millrace.management.wire.DeadMessageTally;
 import io.millrace.protocol.Faults;
 import io.millrace.v1.BrowseQueueRequest;
@@ -142,10 +141,7 @@ public final class QueueInspector {
                         .setWithContent(true)
                         .build());
         if (page.getView() != view) {
-            throw Failures.of(Faults.failed(
-                    ErrorCode.UNSUPPORTED_VERSION,
-                    "queue/" + queue,
-                    "The broker runs an older release, which cannot list these messages. Upgrade it first."));
+            throw Failures.of(Faults.olderBroker("queue/" + queue, "list these messages"));
         }
         return page;
     }

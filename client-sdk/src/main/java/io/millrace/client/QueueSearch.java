@@ -5,7 +5,6 @@ import static io.millrace.v1.QueueServiceGrpc.getDescribeQueueMethod;
 
 import io.millrace.client.SearchProgress.State;
 import io.millrace.client.transport.Unary;
-import io.millrace.error.ErrorCode;
 import io.millrace.management.wire.SearchLimits;
 import io.millrace.management.wire.SearchTotals;
 import io.millrace.protocol.Faults;
@@ -55,30 +54,12 @@ record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implement
         return progress;
     }
 
-    private BrowseQueueResponse searchPage(BrowseQueueRequest request) {
-        try {
-            return searchOrFail(request);
-        } catch (InvalidRequestException e) {
-            if (view == MessageView.VIEW_ALL) {
-                // An older broker refuses this view. Its response for another view shows whether that was the cause.
-                var unused = searchOrFail(request.toBuilder()
-                        .setView(MessageView.VIEW_DEAD)
-                        .setLimit(1)
-                        .build());
-            }
-            throw e;
-        }
-    }
-
     private BrowseQueueResponse searchOrFail(BrowseQueueRequest request) {
         BrowseQueueResponse page = brokers.call(Unary.of(getBrowseQueueMethod()), request);
         if (page.hasSearched()) {
             return page;
         }
-        throw Faults.failed(
-                ErrorCode.UNSUPPORTED_VERSION,
-                "queue/" + queue,
-                "The broker runs an older release, which cannot search a queue. Upgrade it first.");
+        throw Faults.olderBroker("queue/" + queue, "search a queue");
     }
 
     private final class Run {
@@ -131,7 +112,7 @@ record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implement
         }
 
         private BrowseQueueResponse browse(OffsetRange range) {
-            return searchPage(BrowseQueueRequest.newBuilder()
+            return searchOrFail(BrowseQueueRequest.newBuilder()
                     .setQueue(queue)
                     .setView(view)
                     .setPartition(range.partition())
@@ -152,7 +133,6 @@ record QueueSearch(UnaryCalls brokers, String queue, MessageView view) implement
                     List.copyOf(remaining),
                     searched.getUnparsed().getCount(),
                     searched.getUnparsed().getReason(),
-                    false,
                     SearchTotals.absentPaths(searched.getUnparsed()));
         }
 

@@ -1,6 +1,5 @@
 package io.millrace.client;
 
-import io.millrace.error.ErrorCode;
 import io.millrace.protocol.Faults;
 import io.millrace.v1.AdoptSchemasResponse;
 import io.millrace.v1.DescribeSchemaResponse;
@@ -74,10 +73,7 @@ final class SchemaWire {
     /** An older broker ignores the request for the exact form, and its result would have another meaning. */
     static void requireForm(boolean isExactRequested, boolean isExact) {
         if (isExactRequested && !isExact) {
-            throw Failures.of(Faults.failed(
-                    ErrorCode.UNSUPPORTED_VERSION,
-                    "",
-                    "The broker runs an older release, which lacks the exact form. Upgrade it first."));
+            throw Failures.of(Faults.olderBroker("", "use the exact form"));
         }
     }
 }

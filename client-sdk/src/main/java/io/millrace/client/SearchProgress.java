@@ -12,8 +12,6 @@ import java.util.List;
  * @param remaining what was not scanned yet; pass it to {@link SearchBuilder#ranges} to resume, unless it is empty
  * @param unparsedRecords the number of records that may have been missed, because they could not be decoded or are not JSON
  * @param unparsedReason the reason for one of them
- * @param comparedBytesOnly whether a broker of an older release has applied a key, text or field condition. It neither finds
- *     nor counts matches in records with a schema, in escaped text, or in fields whose name has a dot
  * @param absentPaths the paths of the field conditions that none of the compared records has, which suggests a mistake
  */
 public record SearchProgress(
@@ -24,39 +22,10 @@ public record SearchProgress(
         List<OffsetRange> remaining,
         long unparsedRecords,
         String unparsedReason,
-        boolean comparedBytesOnly,
         List<String> absentPaths) {
     public SearchProgress {
         remaining = List.copyOf(remaining);
         absentPaths = List.copyOf(absentPaths);
-    }
-
-    /** Creates the progress of a search without absent paths. */
-    public SearchProgress(
-            State state,
-            long scannedOffsets,
-            long totalOffsets,
-            long scannedBytes,
-            List<OffsetRange> remaining,
-            long unparsedRecords,
-            String unparsedReason,
-            boolean comparedBytesOnly) {
-        this(
-                state,
-                scannedOffsets,
-                totalOffsets,
-                scannedBytes,
-                remaining,
-                unparsedRecords,
-                unparsedReason,
-                comparedBytesOnly,
-                List.of());
-    }
-
-    /** Creates the progress of a search without unparsed records. */
-    public SearchProgress(
-            State state, long scannedOffsets, long totalOffsets, long scannedBytes, List<OffsetRange> remaining) {
-        this(state, scannedOffsets, totalOffsets, scannedBytes, remaining, 0, "", false);
     }
 
     /** Whether the search has ended, and why. */
@@ -68,7 +37,7 @@ public record SearchProgress(
         TIME_LIMIT
     }
 
-    static SearchProgress of(SearchResponse wire, boolean comparedBytesOnly) {
+    static SearchProgress of(SearchResponse wire) {
         State state = switch (wire.getEnd()) {
             case SEARCH_RUNNING, UNRECOGNIZED -> State.RUNNING;
             case SEARCH_COMPLETE -> State.COMPLETE;
@@ -84,7 +53,6 @@ public record SearchProgress(
                 wire.getRemainingList().stream().map(OffsetRange::fromWire).toList(),
                 wire.getUnparsed().getCount(),
                 wire.getUnparsed().getReason(),
-                comparedBytesOnly,
                 SearchTotals.absentPaths(wire.getUnparsed()));
     }
 }

@@ -3,7 +3,6 @@ package io.millrace.client;
 import static io.millrace.v1.FetchServiceGrpc.getSearchMethod;
 
 import io.millrace.client.transport.ServerStream;
-import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.management.wire.SearchLimits;
 import io.millrace.management.wire.SearchTotals;
@@ -28,7 +27,6 @@ final class SearchRun {
     private final SearchLimits limits;
     private long matchesLeft;
     private boolean isAnswering;
-    private boolean comparedBytesOnly;
 
     /** The last response, with the totals of all calls. */
     private SearchResponse progress = SearchResponse.getDefaultInstance();
@@ -53,12 +51,12 @@ final class SearchRun {
         for (int failures = 1; ; failures++) {
             FaultException failure = scan(next);
             if (failure == null || progress.getEnd() != SearchEnd.SEARCH_RUNNING) {
-                return SearchProgress.of(progress, comparedBytesOnly);
+                return SearchProgress.of(progress);
             }
             SearchEnd end = end();
             if (end != SearchEnd.SEARCH_RUNNING) {
                 report(progress.toBuilder().setEnd(end));
-                return SearchProgress.of(progress, comparedBytesOnly);
+                return SearchProgress.of(progress);
             }
             if (!brokers.cluster().pauseBefore(endNanos, failures)) {
                 throw failure;
@@ -83,14 +81,13 @@ final class SearchRun {
         try {
             brokers.cluster().rpc().call(ServerStream.of(getSearchMethod()), part, brokers.timeoutNanos(), response -> {
                 if (response.getNewestFirst() != request.getNewestFirst()) {
-                    throw Faults.failed(
-                            ErrorCode.UNSUPPORTED_VERSION,
-                            "topic/" + request.getTopic(),
-                            "The broker runs an older release, which cannot return the newest records first. Upgrade it first.");
+                    throw Faults.olderBroker("topic/" + request.getTopic(), "return the newest records first");
+                }
+                // A broker that decodes records always reports the unparsed ones, even if there are none.
+                if (!response.hasUnparsed() && comparesContent()) {
+                    throw Faults.olderBroker("topic/" + request.getTopic(), "decode records for a search");
                 }
                 isAnswering = true;
-                // A broker that decodes records always reports the unparsed ones, even if there are none.
-                comparedBytesOnly |= !response.hasUnparsed() && comparesContent();
                 response.getRecordsList().forEach(matches);
                 matchesLeft -= response.getRecordsCount();
                 report(response.toBuilder()
@@ -115,7 +112,7 @@ final class SearchRun {
 
     private void report(SearchResponse.Builder totals) {
         progress = totals.build();
-        listener.accept(SearchProgress.of(progress, comparedBytesOnly));
+        listener.accept(SearchProgress.of(progress));
     }
 
     /** Returns why nothing is left to do, if a call has failed just before it could report that. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param effectiveConfig the full configuration, including defaults
  * @param replicas the number of replicas of each partition, which is at least {@code replication}
  * @param balance {@code on} if the balancer may move the partitions, otherwise the reason: {@code off}, {@code upgraded}
- *     or {@code atomic-write}; empty if an older broker responded
+ *     or {@code atomic-write}
  * @param colocated up to 100 topics that are colocated with this one; set only by {@link Admin#describeTopic}
  * @param readOnly whether {@link Admin#setReadOnly} has made the topic refuse new records
  * @param mirror null unless an existing link mirrors the topic, or has mirrored it
@@ -37,28 +37,4 @@ public record TopicDescription(
      * @param problem why the state is FAILED
      */
     public record Mirror(String link, String sourceName, MirrorTopic.State state, String problem) {}
-
-    /** Creates a description without information on balancing and mirroring. */
-    public TopicDescription(
-            String name,
-            String id,
-            Placement placement,
-            int replication,
-            List<PartitionDescription> partitions,
-            Map<String, String> config,
-            Map<String, String> effectiveConfig) {
-        this(
-                name,
-                id,
-                placement,
-                replication,
-                partitions,
-                config,
-                effectiveConfig,
-                replication,
-                "",
-                List.of(),
-                false,
-                null);
-    }
 }

@@ -38,7 +38,7 @@ class SearchRetryTest {
     void waitsForALeader() {
         SearchProgress end = search(all -> all, failing(NO_LEADER), failing(NO_LEADER), completing(0));
 
-        assertThat(end).isEqualTo(new SearchProgress(State.COMPLETE, 10, 10, 100, List.of()));
+        assertThat(end).isEqualTo(new SearchProgress(State.COMPLETE, 10, 10, 100, List.of(), 0, "", List.of()));
         assertThat(found).hasSize(10);
     }
 
@@ -47,7 +47,7 @@ class SearchRetryTest {
         SearchProgress end = search(
                 all -> all.maxBytes(1_000), failing(NO_LEADER, scanned(0, 4)), failing(NO_LEADER), completing(4));
 
-        assertThat(end).isEqualTo(new SearchProgress(State.COMPLETE, 10, 10, 100, List.of()));
+        assertThat(end).isEqualTo(new SearchProgress(State.COMPLETE, 10, 10, 100, List.of(), 0, "", List.of()));
         assertThat(found).isEqualTo(LongStream.range(0, 10).boxed().toList());
         SearchRequest resumed = broker.searches.get(2);
         assertThat(resumed.getRangesList()).containsExactly(new OffsetRange(0, 4, 10).toWire());
@@ -95,7 +95,7 @@ class SearchRetryTest {
     }
 
     @Test
-    void reportsThatAnOlderBrokerHasNotDecodedAPartOfTheRecords() {
+    void failsIfAnOlderBrokerHasNotDecodedTheRecords() {
         SearchReply current = new SearchReply(
                 List.of(scanned(4, 10).toBuilder()
                         .setUnparsed(UnparsedRecords.getDefaultInstance())
@@ -104,11 +104,11 @@ class SearchRetryTest {
                 null);
         UnaryOperator<SearchBuilder> byField = all -> all.field("item", "tea");
 
-        assertThat(search(byField, failing(NO_LEADER, scanned(0, 4)), current).comparedBytesOnly())
-                .isTrue();
-        assertThat(search(byField, current).comparedBytesOnly()).isFalse();
-        assertThat(search(all -> all.header("source", null), completing(0)).comparedBytesOnly())
-                .isFalse();
+        assertThatThrownBy(() -> search(byField, completing(0))).hasMessageContaining("UNSUPPORTED_VERSION");
+        assertThat(found).isEmpty();
+        assertThat(search(byField, current).state()).isEqualTo(State.COMPLETE);
+        assertThat(search(all -> all.header("source", null), completing(0)).state())
+                .isEqualTo(State.COMPLETE);
     }
 
     @Test

@@ -56,7 +56,7 @@ class DeclaredResourcesTest {
 
     private static void assertDeclared(MillraceClient client) {
         ImportReport report = client.definitions().previewJson(FILE.replace('\'', '"'), DefinitionsScope.CLUSTER);
-        assertThat(report).isEqualTo(new ImportReport(1, 1, 2, 1, 0, List.of(), 2, 1, 0));
+        assertThat(report).isEqualTo(new ImportReport(1, 1, 2, 1, 0, List.of(), 2, 1, 0, List.of()));
     }
 
     @Test

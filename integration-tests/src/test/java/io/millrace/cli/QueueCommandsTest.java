@@ -51,9 +51,8 @@ class QueueCommandsTest {
                 .isEqualTo("created queue " + queue + " on topic " + topic + "\n");
         assertThat(run(millrace, 5, "queue", "create", queue, "--topic", topic)).isEmpty();
         assertThat(run(millrace, 0, "queue", "list")).contains(queue, topic, "live");
-        assertThat(run(millrace, 0, "queue", "describe", queue)).endsWith("\n\npending 3 messages, dead 0 messages\n");
-        assertThat(runOnTerminal(millrace, "", "queue describe " + queue)).isZero();
-        assertThat(fake.out()).contains("ready 3 messages, unacked 0 messages");
+        assertThat(run(millrace, 0, "queue", "describe", queue))
+                .endsWith("\n\npending 3 messages, dead 0 messages\nready 3 messages, unacked 0 messages\n");
         run(millrace, 0, "queue", "browse", queue);
         assertThat(fake.err()).contains("Only messages that wait for a retry", "ready 3 messages");
         assertThat(run(millrace, 0, "consume", "--queue", queue).lines())

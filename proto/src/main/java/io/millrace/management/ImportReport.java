@@ -22,23 +22,9 @@ public record ImportReport(
         int policies,
         long droppedMessages,
         List<String> startProblems) {
-    /** Creates a report without start problems. */
-    public ImportReport(
-            int namespaces,
-            int exchanges,
-            int queues,
-            int bindings,
-            int created,
-            List<Skipped> skipped,
-            int topics,
-            int policies,
-            long droppedMessages) {
-        this(namespaces, exchanges, queues, bindings, created, skipped, topics, policies, droppedMessages, List.of());
-    }
-
     /** Creates a report without topics and policies. */
     public ImportReport(int namespaces, int exchanges, int queues, int bindings, int created, List<Skipped> skipped) {
-        this(namespaces, exchanges, queues, bindings, created, skipped, 0, 0, 0);
+        this(namespaces, exchanges, queues, bindings, created, skipped, 0, 0, 0, List.of());
     }
 
     /**

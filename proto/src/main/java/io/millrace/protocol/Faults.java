@@ -40,4 +40,16 @@ public final class Faults {
     public static FaultException unavailable(String resource, String message) {
         return failed(ErrorCode.SHARD_UNAVAILABLE, resource, message);
     }
+
+    /**
+     * A broker has ignored a part of a request, so its response would be wrong.
+     *
+     * @param action follows "which cannot", such as "search a queue"
+     */
+    public static FaultException olderBroker(String resource, String action) {
+        return failed(
+                ErrorCode.UNSUPPORTED_VERSION,
+                resource,
+                "The broker runs an older release, which cannot " + action + ". Upgrade it first.");
+    }
 }

@@ -1,7 +1,6 @@
 package io.millrace.replay;
 
 import com.google.protobuf.ByteString;
-import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
 import io.millrace.v1.Mark;
@@ -122,11 +121,7 @@ public record ReplayPlanner(
                 && bound instanceof Bound.Point at
                 && at.point().hasTimestampMillis()
                 && found.stream().anyMatch(ReplayPlanner::stoppedAtTransaction)) {
-            throw Faults.failed(
-                    ErrorCode.TRANSACTION_NOT_READY,
-                    "topic/" + topic,
-                    "The end time of the replay is behind an open transaction, where brokers before release 0.5 cannot search."
-                            + " Retry when the transaction has ended.");
+            throw Faults.olderBroker("topic/" + topic, "find an end time behind an open transaction");
         }
         return IntStream.range(0, partitions.size())
                 .mapToObj(i -> withEpoch(mark(partitions.get(i), bound, found.get(i)), logs.get(i)))

@@ -6,10 +6,8 @@ import io.millrace.cli.command.Quantities;
 import io.millrace.client.Admin;
 import io.millrace.client.ClusterDescription;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.MillraceException;
 import io.millrace.client.RetriableException;
 import io.millrace.client.StopAssessment;
-import io.millrace.error.ErrorCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -69,8 +67,8 @@ final class ClusterCanStopCommand extends ListingCommand {
         return assessment.canStop() ? ExitCode.OK : ExitCode.UNAVAILABLE;
     }
 
-    private StopAssessment assess(Admin admin) throws InterruptedException {
-        StopAssessment all = assessAllShards(admin);
+    private StopAssessment assess(Admin admin) {
+        StopAssessment all = admin.canStopBroker(broker);
         if (all.canStop() || !isReplicatedOnly) {
             return all;
         }
@@ -82,19 +80,6 @@ final class ClusterCanStopCommand extends ListingCommand {
                 .filter(obstacle -> !ignored.contains(obstacle.shard()))
                 .toList();
         return new StopAssessment(broker, rest.isEmpty(), rest);
-    }
-
-    private StopAssessment assessAllShards(Admin admin) throws InterruptedException {
-        try {
-            return admin.canStopBroker(broker);
-        } catch (MillraceException e) {
-            if (e.code() != ErrorCode.UNSUPPORTED_VERSION) {
-                throw e;
-            }
-            ClusterDescription first = admin.describeCluster();
-            TimeUnit.MILLISECONDS.sleep(2 * PAUSE_MILLIS);
-            return new StopEstimate(first, admin.describeCluster()).assess(broker);
-        }
     }
 
     /** Returns the first assessment without obstacles, or the last one before the timeout. */

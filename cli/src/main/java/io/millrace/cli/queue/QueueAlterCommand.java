@@ -4,11 +4,9 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.millrace.cli.command.ImpactOptions;
 import io.millrace.cli.command.Quantities;
-import io.millrace.client.MillraceException;
 import io.millrace.client.QueueLimits;
 import io.millrace.client.QueueSettings;
 import io.millrace.client.Queues;
-import io.millrace.error.ErrorCode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;
@@ -118,14 +116,7 @@ final class QueueAlterCommand extends QueueChange {
                         requireNonNullElse(maxMessages, before.limits().maxMessages()),
                         requireNonNullElse(maxBytes, before.limits().maxBytes()),
                         requireNonNullElse(discards, before.limits().discard())));
-        try {
-            options.review(terminal, queues.planAlter(name, after), name);
-        } catch (MillraceException e) {
-            // A broker of an earlier release cannot plan the change, but it can make it.
-            if (e.code() != ErrorCode.UNSUPPORTED_VERSION || options.isDryRun()) {
-                throw e;
-            }
-        }
+        options.review(terminal, queues.planAlter(name, after), name);
         if (options.isDryRun()) {
             return after.equals(before) ? " would be unchanged" : " would be changed";
         }

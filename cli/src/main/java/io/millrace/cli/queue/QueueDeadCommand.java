@@ -22,10 +22,6 @@ import picocli.CommandLine.Option;
             "  millrace queue dead emails --discard --range 0:17,3:42"
         })
 final class QueueDeadCommand extends DeadMessageCommand {
-    /** This is the former way to redrive a selection, which scripts may still use. */
-    @Option(names = "--redrive", hidden = true)
-    private boolean redrives;
-
     @Option(names = "--discard", description = "Remove the selected messages from the queue.")
     private boolean discards;
 
@@ -36,8 +32,7 @@ final class QueueDeadCommand extends DeadMessageCommand {
 
     @Override
     protected void check() {
-        rejectIf(redrives && discards, "specify --redrive or --discard, not both");
-        dryRun |= !redrives && !discards;
+        dryRun |= !discards;
     }
 
     @Override
@@ -48,7 +43,7 @@ final class QueueDeadCommand extends DeadMessageCommand {
         }
         return discards
                 ? resolve(client, QueueInspector.Action.DISCARD, null, effect("discarded"))
-                : resolve(client, QueueInspector.Action.REDRIVE, null, redrives ? effect("redriven") : "");
+                : resolve(client, QueueInspector.Action.REDRIVE, null, "");
     }
 
     private boolean isConfirmed(MillraceClient client) throws IOException {

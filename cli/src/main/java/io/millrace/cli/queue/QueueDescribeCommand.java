@@ -7,9 +7,7 @@ import io.millrace.cli.output.Legible;
 import io.millrace.cli.output.RecordJson;
 import io.millrace.cli.output.Table;
 import io.millrace.client.MillraceClient;
-import io.millrace.client.MillraceException;
 import io.millrace.client.QueueDescription;
-import io.millrace.error.ErrorCode;
 import io.millrace.management.EffectivePolicy;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +39,7 @@ final class QueueDescribeCommand extends ListingCommand {
     @Override
     protected ExitCode run(MillraceClient client) {
         QueueDescription queue = client.queues().describe(name);
-        EffectivePolicy effective = effectivePolicy(client);
+        EffectivePolicy effective = client.policies().ofQueue(name);
         if (isForScripts()) {
             Map<String, @Nullable Object> fields = RecordJson.fields(queue);
             fields.put("effectivePolicy", effective);
@@ -86,8 +84,8 @@ final class QueueDescribeCommand extends ListingCommand {
         }
         print("");
         print("pending " + Figures.count(pending, "message") + ", dead " + Figures.count(dead, "message"));
+        MessageCounts.of(client, name).ifPresent(this::print);
         if (terminal.outIsTerminal()) {
-            MessageCounts.of(client, name).ifPresent(this::print);
             printError(
                     terminal.errStyle()
                             .faint(
@@ -101,17 +99,5 @@ final class QueueDescribeCommand extends ListingCommand {
             return "unlimited";
         }
         return value.equals("") ? "''" : value.toString();
-    }
-
-    /** A broker of an earlier release has no policies. */
-    private EffectivePolicy effectivePolicy(MillraceClient client) {
-        try {
-            return client.policies().ofQueue(name);
-        } catch (MillraceException e) {
-            if (e.code() != ErrorCode.UNSUPPORTED_VERSION) {
-                throw e;
-            }
-            return EffectivePolicy.NONE;
-        }
     }
 }

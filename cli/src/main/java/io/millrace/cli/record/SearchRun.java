@@ -70,12 +70,6 @@ final class SearchRun {
             terminal.err()
                     .println("none of the compared records has the field " + Legible.text(path) + "; check its path");
         }
-        if (end.comparedBytesOnly()) {
-            terminal.err()
-                    .println(
-                            "millrace: matches may be missing: the broker runs an older release, which does not"
-                                    + " decode records with a schema, escaped text or field names with dots. Upgrade it, and search again.");
-        }
     }
 
     private ExitCode stopped(String how, ExitCode code) {

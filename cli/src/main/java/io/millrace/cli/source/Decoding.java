@@ -10,7 +10,6 @@ import io.millrace.client.ConsumerRecord;
 import io.millrace.client.DecodedRecord;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
-import io.millrace.error.ErrorCode;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -45,9 +44,9 @@ public final class Decoding {
 
     private final MillraceClient client;
     private final Terminal terminal;
+    private final Mode mode;
     private final ArrayDeque<ConsumerRecord> pending = new ArrayDeque<>();
     private Iterator<DecodedRecord> decoded = Collections.emptyIterator();
-    private Mode mode;
     private long failures;
     private boolean hasMisleadingString;
 
@@ -117,14 +116,10 @@ public final class Decoding {
         try {
             return decoded.next();
         } catch (MillraceException e) {
-            boolean isOldBroker = e.code() == ErrorCode.UNSUPPORTED_VERSION;
-            if (mode != Mode.FOR_READING || !(isOldBroker || e.isRetryable())) {
+            if (mode != Mode.FOR_READING || !e.isRetryable()) {
                 throw e;
             }
             terminal.err().println("millrace: printing records without decoding them: " + e.getMessage());
-            if (isOldBroker) {
-                mode = Mode.OFF;
-            }
             decoded = pending.stream()
                     .map(record -> new DecodedRecord(record, null, null))
                     .toList()

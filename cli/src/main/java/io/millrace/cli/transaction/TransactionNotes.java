@@ -36,7 +36,7 @@ public final class TransactionNotes {
                                     + " and may block delivery; see 'millrace transaction describe'")
                             .toList();
         } catch (MillraceException e) {
-            return List.of(); // an older broker has no transactions
+            return List.of(); // the user may lack the right to list transactions
         }
     }
 

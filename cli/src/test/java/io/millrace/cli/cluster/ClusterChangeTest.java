@@ -21,14 +21,16 @@ final class ClusterChangeTest {
     private static ClusterDescription cluster(int leader, boolean responds) {
         return new ClusterDescription(
                 "c",
-                List.of(new ClusterDescription.Broker(1, "a", 1, "", "active", responds, "", 3)),
+                List.of(new ClusterDescription.Broker(1, "a", 1, "", "active", responds, "", 3, List.of(), "")),
                 List.of(new ClusterDescription.Shard(1, "data", leader, 1, 0, List.of())),
                 List.of(),
                 List.of(),
                 "",
                 1,
                 3,
-                null);
+                null,
+                null,
+                List.of());
     }
 
     @Test
@@ -64,7 +66,7 @@ final class ClusterChangeTest {
     private static ClusterDescription withoutMoves(String state, int holder) {
         return new ClusterDescription(
                 "c",
-                List.of(new ClusterDescription.Broker(3, "a", 1, "", state, true, "", 3)),
+                List.of(new ClusterDescription.Broker(3, "a", 1, "", state, true, "", 3, List.of(), "")),
                 List.of(new ClusterDescription.Shard(
                         1, "data", holder, 1, 0, List.of(new ClusterDescription.Replica(holder, 0, 0, "")))),
                 List.of(),
@@ -72,7 +74,9 @@ final class ClusterChangeTest {
                 "",
                 1,
                 3,
-                null);
+                null,
+                null,
+                List.of());
     }
 
     @Test
@@ -118,8 +122,8 @@ final class ClusterChangeTest {
         assertThat(ClusterChange.isWhole(cluster(1, true))).isTrue();
         assertThat(ClusterChange.isWhole(cluster(1, false))).isFalse();
         assertThat(ClusterChange.isWhole(cluster(-1, true))).isFalse();
-        assertThat(ClusterChange.isWhole(
-                        new ClusterDescription("", List.of(), List.of(), List.of(), List.of(), "", 1, 1, null)))
+        assertThat(ClusterChange.isWhole(new ClusterDescription(
+                        "", List.of(), List.of(), List.of(), List.of(), "", 1, 1, null, null, List.of())))
                 .as("a broker without metadata")
                 .isFalse();
     }

@@ -34,7 +34,11 @@ class BackupHealthTest {
                 0,
                 60_000,
                 1,
-                null));
+                null,
+                0,
+                null,
+                List.of(),
+                new Backups.Offload(false, 0, 0, List.of(), 0, List.of())));
     }
 
     @Test

@@ -16,7 +16,7 @@ class ClusterSecurityTest {
             brokers.add(new ClusterDescription.Broker(
                     brokers.size() + 1, host, 7070, "", "active", true, "", 2, List.of(), level));
         }
-        return new ClusterDescription("", brokers, List.of(), List.of(), List.of(), "", 1, 2, null);
+        return new ClusterDescription("", brokers, List.of(), List.of(), List.of(), "", 1, 2, null, null, List.of());
     }
 
     private static Finding finding(String host, String... levels) {

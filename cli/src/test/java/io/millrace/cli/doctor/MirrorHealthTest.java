@@ -15,12 +15,13 @@ import org.junit.jupiter.api.Test;
 class MirrorHealthTest {
     private static List<Finding> judge(boolean isPaused, String problem, MirrorTopic... topics) {
         Link link = new Link("old", "kafka", List.of("*"), List.of(), "", "default", "id", isPaused);
-        return MirrorHealth.judge(new LinkDescription(link, problem, List.of(topics)));
+        return MirrorHealth.judge(new LinkDescription(link, problem, List.of(topics), List.of(), List.of()));
     }
 
     private static MirrorTopic topic(String name, State state, long behindMinutes, String problem) {
         OptionalLong behind = OptionalLong.of(behindMinutes * 60_000);
-        return new MirrorTopic(name, name, state, 1, OptionalLong.of(0), behind, 0, problem, List.of(), List.of());
+        return new MirrorTopic(
+                name, name, state, 1, OptionalLong.of(0), behind, 0, problem, List.of(), List.of(), List.of());
     }
 
     @Test

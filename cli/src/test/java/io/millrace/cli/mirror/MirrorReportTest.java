@@ -16,7 +16,17 @@ class MirrorReportTest {
 
     private static MirrorTopic topic(MirrorTopic.State state, Partition... partitions) {
         return new MirrorTopic(
-                "orders", "orders", state, partitions.length, NONE, NONE, 0, "", List.of(), List.of(partitions));
+                "orders",
+                "orders",
+                state,
+                partitions.length,
+                NONE,
+                NONE,
+                0,
+                "",
+                List.of(),
+                List.of(partitions),
+                List.of());
     }
 
     private static Partition promoted(int number, long offset, OptionalLong sourceEnd) {

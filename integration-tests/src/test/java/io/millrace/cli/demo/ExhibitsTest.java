@@ -66,8 +66,8 @@ final class ExhibitsTest {
         assertThat(run(0, "search --queue rebookings --state dead")).contains("found 20 records");
         assertThat(run(1, "queue return rebookings")).contains("0 dead messages returned, 100 skipped");
         assertThat(run(0, "queue dead rebookings --discard --dry-run")).contains("20 dead messages would be discarded");
-        assertThat(run(0, "queue dead rebookings --redrive --range 0,1:0-,2:0-999"))
-                .contains("20 dead messages redriven");
+        assertThat(run(0, "queue redrive rebookings --range 0,1:0-,2:0-999"))
+                .contains("20 dead messages will be retried");
         assertThat(run(0, "queue alter rebookings --max-failures 3 --discard")).contains("is changed");
         assertThat(run(0, "queue alter rebookings --max-failures 3")).contains("is unchanged");
         assertThat(run(0, "queue alter rebookings --no-discard")).contains("is changed");

@@ -7,7 +7,6 @@ import io.millrace.cli.FakeTerminal;
 import io.millrace.cli.Main;
 import io.millrace.client.Producer;
 import io.millrace.client.ProducerRecord;
-import io.millrace.client.SearchProgress;
 import io.millrace.testing.FullStage;
 import io.millrace.testkit.MillraceExtension;
 import io.millrace.testkit.Sandbox;
@@ -60,18 +59,8 @@ final class SearchCommandsTest {
         send(new byte[1], "{\"to\":\"SFO\"}", "{\"to\":\" SFO\"}", "SFO");
         FakeTerminal spaced = run(0, "search TOPIC -f value --field", "to = SFO");
         assertThat(spaced.out()).isEqualTo("{\"to\":\"SFO\"}\n");
-        assertThat(spaced.err())
-                .contains("skipped 1 record that could not be parsed")
-                .doesNotContain("older release");
+        assertThat(spaced.err()).contains("skipped 1 record that could not be parsed");
         assertThat(run(0, "search TOPIC -f value --field", "to= SFO").out()).isEqualTo("{\"to\":\" SFO\"}\n");
-    }
-
-    @Test
-    void warnsOfAnOlderBroker() {
-        FakeTerminal fake = new FakeTerminal();
-        SearchRun.reportOmissions(
-                new SearchProgress(SearchProgress.State.COMPLETE, 1, 1, 1, List.of(), 0, "", true), fake.plain());
-        assertThat(fake.err()).contains("matches may be missing", "older release");
     }
 
     @Test

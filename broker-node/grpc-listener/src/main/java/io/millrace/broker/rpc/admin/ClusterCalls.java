@@ -235,7 +235,7 @@ public final class ClusterCalls {
                         .setLag(Math.max(0, description.getAppliedIndex() - replica.appliedIndex()))
                         .setProblem(replica.quarantined());
             } else if (view.isComplete()) {
-                one.setProblem("does not answer");
+                one.setProblem("not responding");
             }
             description.addReplicas(one);
         }

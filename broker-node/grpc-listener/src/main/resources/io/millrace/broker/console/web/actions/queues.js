@@ -3,7 +3,6 @@ import { preview, toBase64, toText } from '../api/bytes.js';
 import { call } from '../api/client.js';
 import { command, curl } from '../api/command.js';
 import { parseFields } from '../api/fields.js';
-import { ifSupported } from '../api/policies.js';
 import { describeQueue } from '../api/queues.js';
 import { requireRight } from '../api/session.js';
 import { describeTopic } from '../api/topics.js';
@@ -120,11 +119,11 @@ export function editQueue({ name: queue, settings }) {
       const changed = fields.filter(({ name, value }) => values[name] !== value);
       if (!changed.length) return undefined;
       const request = { queue, settings: Object.fromEntries(changed.map(({ name, parse }) => [name, parse(values[name])])) };
-      return ifSupported(call('Policy.PlanChange', { alterQueue: request })).then((impact) => ({
+      return call('Policy.PlanChange', { alterQueue: request }).then((impact) => ({
         effect: [
           `Messages that exceed a limit are ${settings.discard ? 'discarded' : 'dead-lettered'}.`,
           properties(changed.map(({ name, label, value }) => [label, `${value || 'none'} → ${values[name] || 'none'}`])),
-          impact && impactView(impact),
+          impactView(impact),
         ],
         command: command('queue alter', [queue], Object.fromEntries(changed.map(({ name, option }) => [option, [values[name]]]))),
         run: () => call('Queue.AlterQueue', request).then(() => `Changed ${queue}.`),

@@ -48,7 +48,7 @@ export const deliveryStatus = (statuses, needAttention) =>
 export const missingBrokers = (ids) =>
   when(ids.length, () =>
     notice(
-      html`This list lacks ${ids.length > 1 ? 'brokers' : 'broker'} ${ids.join(', ')}: there was no response, or an upgrade is not finalized.
+      html`This list lacks ${ids.length > 1 ? 'brokers' : 'broker'} ${ids.join(', ')}: there was no response.
       See ${link(['brokers'], 'Brokers')}.`,
       'warn',
     ),

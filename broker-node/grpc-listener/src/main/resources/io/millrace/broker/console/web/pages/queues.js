@@ -10,7 +10,7 @@ import { count, duration, rate } from '../format.js';
 import { link } from '../router.js';
 import { html, when } from '../view.js';
 
-export const NO_COUNTS = 'A leader of the queue did not respond, or still runs an older release.';
+export const NO_COUNTS = 'A leader of the queue did not respond.';
 
 /** @type {Column<Api.AmqpQueueInfo>[]} */
 export const MESSAGE_COLUMNS = [
