@@ -115,8 +115,8 @@
 
     <!--
       Error Prone. Its warnings count as errors under -Werror; those off below are matters of taste:
-      StringSplitter            wants Guava's Splitter, which is no dependency of ours
-      MixedMutabilityReturnType wants Guava's immutable collections
+      StringSplitter            wants Guava's Splitter where String.split is enough
+      MixedMutabilityReturnType wants Guava's immutable collections in return types
       MissingSummary            forbids a one-line comment made of a tag only
       UnnecessaryParentheses    parentheses in bit and offset arithmetic help the reader
       ArrayRecordComponent      records carry bytes as arrays; that nobody changes them is said where they are

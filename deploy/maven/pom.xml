@@ -86,6 +86,7 @@
                   <include>com.google.guava:failureaccess</include>
                   <include>com.google.code.gson:gson</include>
                   <include>at.yawk.lz4:lz4-java</include>
+                  <include>commons-io:commons-io</include>
                 </includes>
                 <excludes>
                   <exclude>io.grpc:grpc-services</exclude>
@@ -174,6 +175,10 @@
                   <pattern>net.jpountz</pattern>
                   <shadedPattern>io.millrace.shaded.net.jpountz</shadedPattern>
                 </relocation>
+                <relocation>
+                  <pattern>org.apache.commons.io</pattern>
+                  <shadedPattern>io.millrace.shaded.org.apache.commons.io</shadedPattern>
+                </relocation>
                 <!-- An application may have generated these itself, from our .proto files. -->
                 <relocation>
                   <pattern>io.millrace.v1</pattern>
@@ -235,6 +240,7 @@
                   <include>com.networknt:json-schema-validator</include>
                   <include>com.ethlo.time:itu</include>
                   <include>at.yawk.lz4:lz4-java</include>
+                  <include>commons-io:commons-io</include>
                 </includes>
                 <excludes>
                   <exclude>io.millrace:millrace-client-sdk</exclude>
@@ -243,7 +249,7 @@
               <filters>
                 <filter>
                   <!-- The clock of the client, which a test turns. -->
-                  <artifact>io.millrace:millrace-proto</artifact>
+                  <artifact>io.millrace:millrace-common</artifact>
                   <excludes>
                     <exclude>io/millrace/time/**</exclude>
                   </excludes>
@@ -365,6 +371,10 @@
                 <relocation>
                   <pattern>net.jpountz</pattern>
                   <shadedPattern>io.millrace.testkit.shaded.net.jpountz</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>org.apache.commons.io</pattern>
+                  <shadedPattern>io.millrace.testkit.shaded.org.apache.commons.io</shadedPattern>
                 </relocation>
                 <relocation>
                   <pattern>org.apache.avro</pattern>
