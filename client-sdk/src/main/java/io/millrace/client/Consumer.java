@@ -1,7 +1,6 @@
 package io.millrace.client;
 
 import com.google.protobuf.ByteString;
-import io.millrace.client.cluster.Backoff;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.TopicImage;
 import io.millrace.client.consume.FetchSession;
@@ -14,6 +13,7 @@ import io.millrace.member.PartitionId;
 import io.millrace.replay.Bookmarks;
 import io.millrace.replay.ReplayPlanner;
 import io.millrace.replay.Span;
+import io.millrace.time.Backoff;
 import io.millrace.v1.GroupFence;
 import io.millrace.v1.Mark;
 import java.time.Duration;

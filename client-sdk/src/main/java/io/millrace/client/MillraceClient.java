@@ -1,6 +1,5 @@
 package io.millrace.client;
 
-import io.millrace.client.cluster.Backoff;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.Routing;
 import io.millrace.client.transport.BrokerAddress;
@@ -8,6 +7,7 @@ import io.millrace.client.transport.ConnectionSettings;
 import io.millrace.client.transport.Connections;
 import io.millrace.client.transport.TlsFiles;
 import io.millrace.common.Threads;
+import io.millrace.time.Backoff;
 import io.millrace.time.Time;
 import java.security.SecureRandom;
 import java.time.Duration;

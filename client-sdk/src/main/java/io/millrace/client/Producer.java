@@ -1,6 +1,5 @@
 package io.millrace.client;
 
-import io.millrace.client.cluster.Backoff;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.produce.ProduceSettings;
 import io.millrace.client.produce.RecordSender;
@@ -8,6 +7,7 @@ import io.millrace.client.produce.Settlement;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.record.RecordHeader;
+import io.millrace.time.Backoff;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.millrace.client;
 
-import io.millrace.client.cluster.Backoff;
 import io.millrace.client.lanes.Capacity;
 import io.millrace.client.lanes.Lanes;
 import io.millrace.client.lanes.Retries;
 import io.millrace.common.Threads;
+import io.millrace.time.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,4 +1,4 @@
-/** The clock that brokers and clients use, passed in so that a test can control it. */
+/** Pauses between retries, and the clock of brokers and clients, which is passed in so that a test can control it. */
 @NullMarked
 package io.millrace.time;
 

@@ -13,6 +13,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
+import io.millrace.time.Backoff;
 import io.millrace.v1.BrokerDescription;
 import io.millrace.v1.DescribeClusterRequest;
 import io.millrace.v1.DescribeClusterResponse;

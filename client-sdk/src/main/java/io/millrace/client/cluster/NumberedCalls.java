@@ -5,7 +5,8 @@ import io.millrace.client.transport.Unary;
 import io.millrace.error.Effect;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
-import java.util.concurrent.TimeUnit;
+import io.millrace.time.Backoff;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * outcome is known. Thread safe; calls block.
  */
 public record NumberedCalls(ClusterView cluster) {
-    /** Timeout of the first attempt; it doubles with each attempt. */
-    private static final long FIRST_ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(2);
+    /** The timeouts of consecutive attempts. */
+    private static final Backoff ATTEMPTS = Backoff.of(Duration.ofSeconds(2), Duration.ofSeconds(2_048));
 
     /**
      * Calls the leader of a partition.
@@ -26,13 +27,12 @@ public record NumberedCalls(ClusterView cluster) {
         boolean isOpen = false;
         for (int failures = 1; ; failures++) {
             try {
-                long attempt = FIRST_ATTEMPT_NANOS << Math.min(failures - 1, 10);
                 return cluster.rpc()
                         .call(
                                 unary,
                                 request,
                                 broker(topic, partition, failures, deadline),
-                                Math.min(attempt, cluster.left(deadline)));
+                                Math.min(ATTEMPTS.nanos(failures), cluster.left(deadline)));
             } catch (FaultException e) {
                 Fault fault = e.fault();
                 isOpen |= fault.effect() == Effect.UNKNOWN;

@@ -1,5 +1,6 @@
 package io.millrace.client.cluster;
 
+import io.millrace.time.Backoff;
 import java.util.random.RandomGenerator;
 
 /** A pause after a failure, which increases with each consecutive failure. Not thread safe. */

@@ -1,6 +1,7 @@
 package io.millrace.client.cluster;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.millrace.time.Backoff;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;

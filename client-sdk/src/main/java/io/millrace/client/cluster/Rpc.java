@@ -10,7 +10,8 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
-import java.util.concurrent.TimeUnit;
+import io.millrace.time.Backoff;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -30,7 +31,7 @@ public final class Rpc {
     /**
      * Timeout of the first attempt, for calls that another broker can process as well; it doubles with each attempt.
      */
-    private static final long FIRST_ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final Backoff ATTEMPTS = Backoff.of(Duration.ofSeconds(1), Duration.ofSeconds(1_024));
 
     private final Connections connections;
     private final KnownBrokers brokers;
@@ -179,7 +180,7 @@ public final class Rpc {
     private <Q, R> long attemptNanos(Unary<Q, R> unary, int attempt, long deadline) {
         long left = Math.max(1, deadline - nanos.getAsLong());
         boolean bounded = unary.isRepeatable() && brokers.count() > 1;
-        return bounded ? Math.min(left, FIRST_ATTEMPT_NANOS << Math.min(attempt - 1, 10)) : left;
+        return bounded ? Math.min(left, ATTEMPTS.nanos(attempt)) : left;
     }
 
     static @Nullable BrokerAddress leaderIn(Fault fault) {

@@ -1,6 +1,6 @@
 package io.millrace.client.consume;
 
-import io.millrace.client.cluster.Backoff;
+import io.millrace.time.Backoff;
 
 /** Settings of a {@link FetchSession}; the client's ConsumerConfig explains each one. */
 public record FetchSettings(

@@ -1,6 +1,6 @@
 package io.millrace.client.lanes;
 
-import io.millrace.client.cluster.Backoff;
+import io.millrace.time.Backoff;
 
 /**
  * How failed records are retried.

@@ -1,7 +1,7 @@
 package io.millrace.client.produce;
 
-import io.millrace.client.cluster.Backoff;
 import io.millrace.record.Compression;
+import io.millrace.time.Backoff;
 
 /** Settings of a {@link RecordSender}; the client's ProducerConfig explains each one. */
 public record ProduceSettings(

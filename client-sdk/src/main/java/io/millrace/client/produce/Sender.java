@@ -1,6 +1,5 @@
 package io.millrace.client.produce;
 
-import io.millrace.client.cluster.Backoff;
 import io.millrace.client.cluster.ClusterView;
 import io.millrace.client.cluster.TopicImage;
 import io.millrace.client.transport.BrokerAddress;
@@ -9,6 +8,7 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultCodec;
 import io.millrace.record.Compression;
+import io.millrace.time.Backoff;
 import io.millrace.v1.ProducePart;
 import io.millrace.v1.ProduceRequest;
 import io.millrace.v1.ProduceResponse;

@@ -2,6 +2,7 @@ package io.millrace.client.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.millrace.time.Backoff;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 

@@ -2,10 +2,10 @@ package io.millrace.client.lanes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.millrace.client.cluster.Backoff;
 import io.millrace.member.Progress;
 import io.millrace.testing.FullStage;
 import io.millrace.testing.Seeds;
+import io.millrace.time.Backoff;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -3,10 +3,11 @@ package io.millrace.storage.clean;
 import io.millrace.storage.Rows;
 import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
+import io.millrace.time.Backoff;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -18,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Used by one thread at a time, but any thread may call {@link #count}.
  */
 final class BlockedFiles {
-    private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long MAX_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(5);
+    private static final Backoff BACKOFF = Backoff.of(Duration.ofSeconds(1), Duration.ofMinutes(5));
 
     /** @param extent the last damaged one that was found; null if the live bytes of the file belong to no extent */
     private record Block(@Nullable ExtentRow extent, long sinceNanos, long pauseNanos) {}
@@ -35,11 +35,11 @@ final class BlockedFiles {
 
     /** Blocks the file of an extent, and returns whether it was not blocked before. */
     boolean addDamaged(ExtentRow extent) {
-        return put(extent.file(), extent, MIN_PAUSE_NANOS);
+        return put(extent.file(), extent, BACKOFF.firstNanos());
     }
 
     void addWithoutExtents(int file) {
-        put(file, null, MAX_PAUSE_NANOS);
+        put(file, null, BACKOFF.longestNanos());
     }
 
     private boolean put(int file, @Nullable ExtentRow extent, long pauseNanos) {
@@ -66,7 +66,7 @@ final class BlockedFiles {
                 if (extent == null || isSound.test(extent)) {
                     blocks.remove(each.getKey());
                 } else {
-                    put(each.getKey(), extent, Math.min(MAX_PAUSE_NANOS, 2 * block.pauseNanos()));
+                    put(each.getKey(), extent, BACKOFF.after(block.pauseNanos()));
                 }
             }
         }

@@ -5,6 +5,8 @@ import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.LeaderTable.Leader;
 import io.millrace.error.ErrorCode;
 import io.millrace.protocol.Faults;
+import io.millrace.time.Backoff;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -17,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  * when the shard gets a new leader. Used by one thread at a time.
  */
 public final class Retry {
-    private static final long FIRST_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
+    private static final Backoff BACKOFF = Backoff.of(Duration.ofMillis(10), Duration.ofMillis(300));
 
     private final LeaderTable leaders;
     private final IntSupplier shard;
@@ -95,9 +96,8 @@ public final class Retry {
     }
 
     private long nextDelayNanos() {
-        long delay = FIRST_DELAY_NANOS << Math.min(count, Integer.SIZE);
         count = IntMath.saturatedAdd(count, 1);
-        return Math.min(delay, MAX_DELAY_NANOS);
+        return BACKOFF.nanos(count);
     }
 
     /** Completes a future with true when the shard has a new leader. Any completion ends the watch. */

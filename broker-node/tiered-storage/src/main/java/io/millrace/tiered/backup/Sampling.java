@@ -1,12 +1,12 @@
 package io.millrace.tiered.backup;
 
-import com.google.common.collect.Comparators;
 import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataTerm;
 import io.millrace.internal.v1.BackupRow;
 import io.millrace.internal.v1.BackupStatus;
 import io.millrace.tiered.repository.OverlappedReads;
 import io.millrace.tiered.restore.Verifications;
+import io.millrace.time.Backoff;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -31,14 +31,14 @@ final class Sampling {
     private BackupRow.Verification afterAttempt = BackupRow.Verification.getDefaultInstance();
 
     /** The pause after damage or a failure. It doubles while they last. */
-    private Duration retry;
+    private long retryNanos;
 
     Sampling(BackupServices services, MetadataTerm term) {
         this.services = services;
         this.term = term;
         this.verifications =
                 new Verifications(term.metadata(), services.repositories(), OverlappedReads.NONE, services.clock());
-        this.retry = FIRST_DELAY;
+        this.retryNanos = FIRST_DELAY.toNanos();
     }
 
     private BackupRow.Verification last() {
@@ -61,16 +61,14 @@ final class Sampling {
         // The last verification is in the future if the clock was set back.
         boolean isOld = Math.abs(services.wallMillis() - last().getTimeMillis()) >= interval.toMillis();
         return (isOld || hasFailed || !last().getDamage().isEmpty())
-                && services.now() - attemptedNanos
-                        >= Comparators.min(retry, interval).toNanos();
+                && services.now() - attemptedNanos >= Math.min(retryNanos, interval.toNanos());
     }
 
     /** @param written the number of the newest restore point */
     void run(long written) {
         boolean wasSound = !hasFailed && last().getDamage().isEmpty();
-        retry = Comparators.min(
-                services.verifyInterval(),
-                wasSound ? services.interval().multipliedBy(BACKUPS_PER_REPAIR) : retry.multipliedBy(2));
+        Backoff backoff = Backoff.of(services.interval().multipliedBy(BACKUPS_PER_REPAIR), services.verifyInterval());
+        retryNanos = backoff.after(wasSound ? 0 : retryNanos);
         hasFailed = true;
         try {
             verifications.sample(written, services.random(), (bytes, total) -> term.check());

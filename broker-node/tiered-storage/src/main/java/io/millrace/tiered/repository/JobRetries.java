@@ -1,6 +1,8 @@
 package io.millrace.tiered.repository;
 
 import io.millrace.objects.store.ObjectStoreException;
+import io.millrace.time.Backoff;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -16,8 +18,8 @@ public final class JobRetries {
     /** Their pauses add up to about a minute. */
     static final int RETRIES = 9;
 
-    private static final long TICK_MILLIS = 250;
-    private static final int MAX_PAUSE_TICKS = 64;
+    private static final Backoff BACKOFF = Backoff.of(Duration.ofMillis(250), Duration.ofSeconds(16));
+    private static final long TICK_NANOS = BACKOFF.firstNanos();
 
     private final BooleanSupplier awaitTick;
     private int retries = FIRST_STEP_RETRIES;
@@ -58,7 +60,7 @@ public final class JobRetries {
     }
 
     private boolean pause(int retry) {
-        for (int tick = 0; tick < Math.min(MAX_PAUSE_TICKS, 1 << retry); tick++) {
+        for (long left = BACKOFF.nanos(retry + 1); left > 0; left -= TICK_NANOS) {
             if (!awaitTick.getAsBoolean()) {
                 return false;
             }
@@ -68,7 +70,7 @@ public final class JobRetries {
 
     private static boolean sleep() {
         try {
-            TimeUnit.MILLISECONDS.sleep(TICK_MILLIS);
+            TimeUnit.NANOSECONDS.sleep(TICK_NANOS);
             return true;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -12,6 +12,7 @@ import io.millrace.replication.peer.payload.PayloadId;
 import io.millrace.replication.peer.payload.PeerListener;
 import io.millrace.replication.peer.payload.ReceivedPayload;
 import io.millrace.replication.peer.payload.ShardLeader;
+import io.millrace.time.Backoff;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -25,6 +26,7 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -356,17 +358,17 @@ final class PeerLink implements Greeting.Outcome {
 
     private void again() {
         if (!closed) {
-            next = loop.schedule(this::connect, pause(), TimeUnit.MILLISECONDS);
+            next = loop.schedule(this::connect, pauseNanos(), TimeUnit.NANOSECONDS);
         }
     }
 
-    private long pause() {
+    private long pauseNanos() {
         if (tries == 0) {
             return 0;
         }
         PeerTimes times = config.times();
-        long longest = Math.min((long) times.retry() << Math.min(tries - 1, 20), times.retryMax());
-        return longest - jitter.nextLong(longest / 2 + 1);
+        return Backoff.of(Duration.ofMillis(times.retry()), Duration.ofMillis(times.retryMax()))
+                .nanos(tries, jitter);
     }
 
     private static void cancel(@Nullable ScheduledFuture<?> task) {

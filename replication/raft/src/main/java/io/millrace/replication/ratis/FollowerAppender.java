@@ -1,7 +1,9 @@
 package io.millrace.replication.ratis;
 
 import io.millrace.replication.RaftVoter;
+import io.millrace.time.Backoff;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -41,10 +43,8 @@ final class FollowerAppender extends LogAppenderBase {
     /** Maximum time before a follower is notified that its entries are committed. */
     private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-    /** Maximum pause between retries while a follower is unreachable, or has no snapshot yet. */
-    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
-    private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(8);
+    /** The pauses between retries while a follower is unreachable, or has no snapshot yet. */
+    private static final Backoff BACKOFF = Backoff.of(Duration.ofMillis(8), Duration.ofMillis(250));
 
     /** A sequence of pipelined requests, from the assumed end of the follower's log. */
     private final class Flight {
@@ -240,7 +240,7 @@ final class FollowerAppender extends LogAppenderBase {
         if (getHeartbeatWaitTimeMs() <= 0) {
             flight.isAwaited = true;
             if (flight.heartbeats.get() > 0) {
-                return LONGEST_PAUSE_NANOS; // a heartbeat is still unanswered, so another one would not help
+                return BACKOFF.longestNanos(); // a heartbeat is still unanswered, so another one would not help
             }
             send(true);
             return 0;
@@ -248,7 +248,7 @@ final class FollowerAppender extends LogAppenderBase {
         if (hasAppendEntries()) {
             flight.isAwaited = true;
             if (!flight.isFull()) {
-                return send(false) ? 0 : SHORTEST_PAUSE_NANOS;
+                return send(false) ? 0 : BACKOFF.firstNanos();
             }
             return COMMIT_NANOS;
         }
@@ -383,7 +383,7 @@ final class FollowerAppender extends LogAppenderBase {
         if (Integer.bitCount(++failures) == 1) {
             log.info("{}: replication attempt {} failed: {}", this, failures, why);
         }
-        TimeUnit.NANOSECONDS.sleep(Math.min(LONGEST_PAUSE_NANOS, SHORTEST_PAUSE_NANOS << Math.min(failures - 1, 10)));
+        TimeUnit.NANOSECONDS.sleep(BACKOFF.nanos(failures));
     }
 
     /**
@@ -415,7 +415,7 @@ final class FollowerAppender extends LogAppenderBase {
             case NOT_LEADER -> onFollowerTerm(reply.getTerm());
             default -> {}
         }
-        return shouldNotifyToInstallSnapshot() == null ? 0 : LONGEST_PAUSE_NANOS;
+        return shouldNotifyToInstallSnapshot() == null ? 0 : BACKOFF.longestNanos();
     }
 
     /**

@@ -14,6 +14,7 @@ import io.millrace.replication.apply.ShardMachine;
 import io.millrace.replication.state.EntryResult;
 import io.millrace.replication.state.ShardClock;
 import io.millrace.storage.PartitionIndex;
+import io.millrace.time.Backoff;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -51,7 +52,8 @@ public final class ShardWriter {
 
     private static final long FOREVER = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final Backoff BACKOFF =
+            new Backoff(TimeUnit.MICROSECONDS.toNanos(100), TimeUnit.MILLISECONDS.toNanos(100));
 
     private final String resource;
     private final ShardConfig config;
@@ -484,7 +486,7 @@ public final class ShardWriter {
         if (current && fault.code() == ErrorCode.NOT_LEADER && fault.effect() == Effect.NOT_WRITTEN) {
             refused.add(entry);
             pausing = true;
-            pauseNanos = Math.min(MAX_PAUSE_NANOS, Math.max(pauseNanos * 2, TimeUnit.MICROSECONDS.toNanos(100)));
+            pauseNanos = BACKOFF.after(pauseNanos);
             return;
         }
         queue.putBack(entry.undecided());

@@ -11,12 +11,14 @@ import io.millrace.member.InProgress;
 import io.millrace.member.PartitionId;
 import io.millrace.member.Progress;
 import io.millrace.member.Standing;
+import io.millrace.time.Backoff;
 import io.millrace.v1.FetchRequest;
 import io.millrace.v1.FetchResponse;
 import io.millrace.v1.PositionResult;
 import io.millrace.v1.ReadRequest;
 import io.millrace.v1.SubscribeResponse;
 import io.millrace.v1.SubscribedRecord;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,8 +47,7 @@ final class SharedRead implements StreamedRead<SubscribeResponse> {
     /** The uncommitted records are divided into this many responses, so that the client need not wait for the next. */
     private static final int RESPONSES_IN_FLIGHT = 4;
 
-    private static final long MIN_POLL_MILLIS = 2;
-    private static final long MAX_POLL_MILLIS = 250;
+    private static final Backoff POLLS = Backoff.of(Duration.ofMillis(2), Duration.ofMillis(250));
     private static final long CLAIM_RETRY_MILLIS = 100;
     private static final long WARNING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -71,7 +72,7 @@ final class SharedRead implements StreamedRead<SubscribeResponse> {
     private boolean isClaiming;
     private boolean isPolling;
     private boolean hasNewPartitions;
-    private long pollMillis = MIN_POLL_MILLIS;
+    private long pollNanos = POLLS.firstNanos();
 
     /** Since when a partition could not be claimed, and the last reason; null: the last claims have succeeded. */
     private @Nullable Long unclaimedSinceNanos;
@@ -267,10 +268,8 @@ final class SharedRead implements StreamedRead<SubscribeResponse> {
                 hasAdvanced |= each.committed(results.get(i).getPosition());
             }
         }
-        pollMillis = isWaiting && hasAdvanced
-                ? Math.max(MIN_POLL_MILLIS, pollMillis / 8)
-                : Math.min(MAX_POLL_MILLIS, 2 * pollMillis);
-        postAfter(pollMillis, () -> isPolling = false);
+        pollNanos = isWaiting && hasAdvanced ? Math.max(POLLS.firstNanos(), pollNanos / 8) : POLLS.after(pollNanos);
+        postAfter(TimeUnit.NANOSECONDS.toMillis(pollNanos), () -> isPolling = false);
     }
 
     /** Returns how many more records may be sent. */

@@ -20,6 +20,7 @@ import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.queue.QueueChange;
 import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueResult;
+import io.millrace.time.Backoff;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -45,11 +46,10 @@ public final class QueueDrain {
     public static final Duration TOPIC_WAIT = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(QueueDrain.class);
-    private static final long MIN_PAUSE_MILLIS = 20;
-    private static final long MAX_PAUSE_MILLIS = 500;
+    private static final Backoff BACKOFF = Backoff.of(Duration.ofMillis(20), Duration.ofMillis(500));
 
     /** Before formats 4, a follower gets this time to apply the latest rejects. */
-    private static final long FOLLOWER_PAUSE_MILLIS = 250;
+    private static final long FOLLOWER_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final MetadataShard metadata;
     private final Partitions partitions;
@@ -59,7 +59,7 @@ public final class QueueDrain {
     private final boolean isStored;
     private final long beginNanos;
     private QueueEntry queue;
-    private long pauseMillis;
+    private long pauseNanos;
 
     /** Why the queue has not drained at the last attempt; null: it has. */
     private @Nullable Fault obstacle;
@@ -79,7 +79,7 @@ public final class QueueDrain {
         this.queue = queue;
         this.isStored = metadata.image().formats() >= Formats.FOURTH;
         this.beginNanos = nanos.getAsLong();
-        this.pauseMillis = isStored || metadata.image().isStandalone() ? 0 : FOLLOWER_PAUSE_MILLIS;
+        this.pauseNanos = isStored || metadata.image().isStandalone() ? 0 : FOLLOWER_PAUSE_NANOS;
     }
 
     /** Whether a queue may have dead letters to forward. It has none for a dead-letter topic that was deleted. */
@@ -109,7 +109,7 @@ public final class QueueDrain {
     public void await(Duration patience, long deadlineNanos) {
         long endNanos = beginNanos + Math.min(patience.toNanos(), (deadlineNanos - beginNanos) / 4 * 3);
         do {
-            Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(pauseMillis));
+            Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(pauseNanos));
         } while (continues(endNanos, deadlineNanos));
     }
 
@@ -118,12 +118,12 @@ public final class QueueDrain {
         long endNanos = beginNanos + WAIT.toNanos();
         return CompletableFuture.supplyAsync(
                         () -> continues(endNanos, nanos.getAsLong() + WAIT.toNanos()),
-                        CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS, calls))
+                        CompletableFuture.delayedExecutor(pauseNanos, TimeUnit.NANOSECONDS, calls))
                 .thenCompose(continues -> continues ? awaitAsync(calls) : CompletableFuture.completedFuture(true));
     }
 
     private boolean continues(long endNanos, long deadlineNanos) {
-        pauseMillis = Math.min(MAX_PAUSE_MILLIS, Math.max(MIN_PAUSE_MILLIS, 2 * pauseMillis));
+        pauseNanos = BACKOFF.after(pauseNanos);
         try {
             long left = advance(deadlineNanos);
             obstacle = left == 0
