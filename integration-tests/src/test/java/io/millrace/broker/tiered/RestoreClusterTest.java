@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.millrace.broker.fixture.Failures;
 import io.millrace.broker.fixture.SecuredBroker;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.client.Backups;
 import io.millrace.client.MillraceClient;
 import io.millrace.client.MillraceException;
@@ -22,16 +23,18 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The restore of a whole cluster into a new one. */
 @Timeout(240)
 @FullStage
 class RestoreClusterTest {
     /**
-     * Written by the first release with backups. Every later one must restore it. Another one needs a source with a seed
-     * that no {@code TestBroker} gets, or that broker would choose the same repository id.
+     * Has a backup of each format, which every later release must restore. A new one needs a source with a seed that no
+     * {@code TestBroker} gets, or that broker would choose the same repository id.
      */
-    private static final Path GOLDEN = Path.of("src/test/resources/golden/backup-3");
+    private static final Path GOLDEN = Path.of("src/test/resources/golden");
 
     @TempDir
     Path directory;
@@ -50,8 +53,9 @@ class RestoreClusterTest {
             ExampleCluster.backUp(source);
             before = source.admin().admin().describeTopic("orders");
         }
-        if (Boolean.getBoolean("millrace.rewrite") && !Files.exists(GOLDEN)) {
-            copy(store, GOLDEN);
+        Path newest = GOLDEN.resolve("backup-" + Formats.NEWEST);
+        if (Boolean.getBoolean("millrace.rewrite") && !Files.exists(newest)) {
+            copy(store, newest);
         }
 
         try (SecuredBroker target = start("target", store, 2)) {
@@ -88,10 +92,11 @@ class RestoreClusterTest {
         }
     }
 
-    @Test
-    void restoresTheGoldenBackup() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"backup-3", "backup-4"})
+    void restoresTheGoldenBackup(String name) throws IOException {
         Path store = directory.resolve("store");
-        copy(GOLDEN, store);
+        copy(GOLDEN.resolve(name), store);
         try (SecuredBroker target = start("target", store, 3)) {
             restore(target.admin().admin().backups(), Restore.cluster());
 
