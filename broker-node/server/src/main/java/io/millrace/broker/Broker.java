@@ -70,7 +70,7 @@ public final class Broker implements RunningBroker {
         role = ClusterRole.open(host, store == null ? BlockSource.NONE : store.buffer());
         StorageMaintenance.start(host, role);
         core = CoreParts.build(host, role);
-        active = role.activate(core);
+        active = role.activate(core); // All later steps rely on metadata with at least the oldest supported formats.
         core.core().localShards().changed(); // the activation has found the leaders at other brokers
         schemas = SchemaParts.start(host, core);
         StorageMaintenance.startVerification(host, role, core, active.health());
@@ -105,13 +105,13 @@ public final class Broker implements RunningBroker {
     }
 
     /**
-     * Starts a broker, and returns when it serves. A cluster member waits without a timeout until it has joined, and
-     * then for a limited time until it is registered. If a step fails, the steps before it are undone.
+     * Starts a broker, and returns when it serves. A cluster member waits without a timeout until it has joined and has
+     * metadata, and then for a limited time until it is registered. If a step fails, the steps before it are undone.
      *
      * <p>The broker is embedded in the calling program, so it opens no Kafka or AMQP port that is set to {@code auto}.
      *
      * @throws FaultException PORT_IN_USE, DIRECTORY_LOCKED, DIRECTORY_NOT_WRITABLE, WRONG_CLUSTER, NEWER_FORMAT,
-     * DAMAGED_DIRECTORY, SHARD_UNAVAILABLE, BROKER_ID_IN_USE, STALE_BROKER, INVALID_CONFIG
+     * DAMAGED_DIRECTORY, SHARD_UNAVAILABLE, BROKER_ID_IN_USE, STALE_BROKER, INVALID_CONFIG, UNSUPPORTED_VERSION
      */
     public static Broker start(BrokerConfig config, Environment environment) {
         return start(config, environment, true);

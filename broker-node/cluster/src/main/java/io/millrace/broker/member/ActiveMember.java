@@ -24,9 +24,11 @@ import io.millrace.broker.periodic.TaskFailures;
 import io.millrace.broker.placement.LeaderRacks;
 import io.millrace.broker.queue.QueueDispatch;
 import io.millrace.broker.verify.ReplicaCheck;
+import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.MetadataEntry;
+import io.millrace.protocol.Faults;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -59,6 +61,8 @@ public final class ActiveMember implements AutoCloseable {
     private static final Duration DISK_INTERVAL = Duration.ofMillis(DiskStalls.SAMPLE_MILLIS);
     private static final Duration REACH_INTERVAL = Duration.ofMillis(500);
     private static final Duration STATUS_TIMEOUT = Duration.ofMillis(500);
+    private static final Duration FORMATS_PAUSE = Duration.ofMillis(50);
+    private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
 
     private final Membership membership;
     private final OwnReplicas own;
@@ -79,6 +83,10 @@ public final class ActiveMember implements AutoCloseable {
     private final Isolation isolation = new Isolation();
     private final Serving serving = new Serving();
     private volatile @Nullable Registration registration;
+
+    /** A refusal that arrived before the registration began. */
+    private volatile @Nullable Fault earlyRefusal;
+
     private volatile Consumer<Fault> onRefusal = fault -> {};
 
     /**
@@ -242,7 +250,6 @@ public final class ActiveMember implements AutoCloseable {
         tasks.every("reach-samples", REACH_INTERVAL, this::sampleReach);
         tasks.every("isolation-transfers", REACH_INTERVAL, () -> balance.leaveIsolated(isolation));
         tasks.every("serving", INTERVAL, this::isServing);
-        tasks.every("placement", INTERVAL, placement.task(PlacementLoop::look));
         tasks.every("metadata-checkpoints", INTERVAL, this::checkpointMetadata);
         tasks.every("membership", INTERVAL, this::checkMembership);
         tasks.every("own-address", INTERVAL, this::publishAddress);
@@ -251,6 +258,43 @@ public final class ActiveMember implements AutoCloseable {
                 membership.streams().sayFull();
             }
         });
+    }
+
+    /**
+     * Blocks, without a timeout, until the view of the metadata has the {@link RequiredFormats}, and then starts the
+     * placement of replicas. If the stored metadata has these formats, it needs no other broker.
+     *
+     * @param onWait receives what the broker waits for
+     * @throws FaultException if the broker cannot start in this cluster; CANCELLED if the thread is interrupted
+     */
+    public void awaitFormats(MetadataShard metadata, PeriodicTasks tasks, Consumer<String> onWait) {
+        RequiredFormats formats = new RequiredFormats(
+                metadata,
+                membership.formation(),
+                this::leadsMetadata,
+                follower::isCurrent,
+                membership.releases()::run,
+                nanos);
+        long logNanos = nanos.getAsLong() + LOG_INTERVAL.toNanos();
+        for (String reason = formats.step(); reason != null; reason = formats.step()) {
+            onWait.accept(reason);
+            Fault refusal = earlyRefusal;
+            if (refusal != null) {
+                throw refusal.asException();
+            }
+            long now = nanos.getAsLong();
+            if (now - logNanos >= 0) {
+                LOG.info("Broker {}: {}", membership.self().broker(), reason);
+                logNanos = now + LOG_INTERVAL.toNanos();
+            }
+            try {
+                var unused = view.await(view.image().version() + 1, now + FORMATS_PAUSE.toNanos(), nanos::getAsLong);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw Faults.failed(ErrorCode.CANCELLED, "", "Startup was interrupted.", e);
+            }
+        }
+        tasks.every("placement", INTERVAL, placement.task(PlacementLoop::look));
     }
 
     /** Checks whether this broker was removed from the cluster while it runs; then it must stop. */
@@ -273,9 +317,8 @@ public final class ActiveMember implements AutoCloseable {
     private void refuse(Fault fault) {
         Registration started = registration;
         if (started == null) {
-            return; // the next check repeats this
-        }
-        if (!started.isDone()) {
+            earlyRefusal = fault; // Once the registration has begun, the next check repeats it.
+        } else if (!started.isDone()) {
             started.refuse(fault);
         } else if (isRefused.compareAndSet(false, true)) {
             onRefusal.accept(fault);
@@ -323,13 +366,7 @@ public final class ActiveMember implements AutoCloseable {
             Consumer<Fault> onRefusal) {
         this.onRefusal = onRefusal;
         Registration started = new Registration(
-                metadata,
-                membership.formation(),
-                membership.leaders(),
-                membership.peers(),
-                this::leadsMetadata,
-                entry,
-                beforeJoin);
+                metadata, membership.leaders(), membership.peers(), membership.releases(), entry, beforeJoin);
         registration = started;
         started.start();
         try {

@@ -82,6 +82,7 @@ public final class Membership implements AutoCloseable {
     private final Heard heard;
     private final PeerTls tls;
     private final IdleTimer idle;
+    private final ReleaseCheck releases;
     private volatile @Nullable OpenShards shards;
 
     private Membership(
@@ -96,8 +97,10 @@ public final class Membership implements AutoCloseable {
             NettyPeerStreams streams,
             Heard heard,
             PeerTls tls,
+            ReleaseCheck releases,
             LongSupplier nanos) {
         this.tls = tls;
+        this.releases = releases;
         this.idle = new IdleTimer(this::appliedEntries, nanos);
         this.self = self;
         this.formation = formation;
@@ -113,13 +116,14 @@ public final class Membership implements AutoCloseable {
 
     /**
      * Gets this broker into its cluster, and blocks until it is a member. If the data directory is a member already, the
-     * seeds are asked only for their level of security and for addresses. The level of {@code certificate} is final on return.
+     * seeds are asked only for their level of security, their release and addresses. The level of {@code certificate} is
+     * final on return.
      *
      * @param view of the metadata, still empty
      * @param executor runs calls of other brokers, which may block
      * @param onWait called whenever this broker waits for the seeds
-     * @throws FaultException WRONG_CLUSTER, BROKER_ID_IN_USE, STALE_BROKER, PORT_IN_USE, INVALID_CONFIG; CANCELLED
-     * where the thread is interrupted
+     * @throws FaultException WRONG_CLUSTER, BROKER_ID_IN_USE, STALE_BROKER, PORT_IN_USE, INVALID_CONFIG,
+     * UNSUPPORTED_VERSION; CANCELLED where the thread is interrupted
      */
     public static Membership begin(
             BrokerConfig config,
@@ -143,6 +147,9 @@ public final class Membership implements AutoCloseable {
             try (greetings) {
                 book = joining.run(seeds, new JoiningStorage(me.peer(), config, directory, certificate, seeds));
             }
+            ReleaseCheck releases =
+                    new ReleaseCheck(me.peer().broker(), book, view::image, peers, executor, nanos::getAsLong);
+            var unused = releases.run();
             LeaderTable leaders = new LeaderTable();
             SilentBrokers silent = new SilentBrokers(executor);
             silent.listen(peers::silent);
@@ -172,6 +179,7 @@ public final class Membership implements AutoCloseable {
                     streams,
                     heard,
                     tls,
+                    releases,
                     nanos);
             membership.connect();
             return membership;
@@ -444,6 +452,10 @@ public final class Membership implements AutoCloseable {
 
     public Formation formation() {
         return formation;
+    }
+
+    ReleaseCheck releases() {
+        return releases;
     }
 
     PeerBook book() {

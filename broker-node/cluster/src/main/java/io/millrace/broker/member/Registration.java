@@ -1,6 +1,5 @@
 package io.millrace.broker.member;
 
-import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.cluster.Peer;
 import io.millrace.broker.metadata.image.BrokerEntry;
@@ -14,30 +13,25 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers this broker in the metadata. On the first leader of a new cluster it also stores the cluster itself there.
- * After {@link #start}, its own thread repeats the {@link #step} until it succeeds.
+ * Registers this broker in the metadata. After {@link #start}, its own thread repeats the {@link #step} until it
+ * succeeds.
  */
 final class Registration implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final MetadataShard metadata;
-    private final Formation formation;
     private final LeaderTable leaders;
     private final Discovery peers;
-    private final BooleanSupplier leadsHere;
+    private final ReleaseCheck releases;
     private final BrokerEntry entry;
     private final Runnable beforeJoin;
     private final CompletableFuture<Optional<Fault>> outcome = new CompletableFuture<>();
@@ -45,17 +39,15 @@ final class Registration implements AutoCloseable {
 
     Registration(
             MetadataShard metadata,
-            Formation formation,
             LeaderTable leaders,
             Discovery peers,
-            BooleanSupplier leadsHere,
+            ReleaseCheck releases,
             BrokerEntry entry,
             Runnable beforeJoin) {
         this.metadata = metadata;
-        this.formation = formation;
         this.leaders = leaders;
         this.peers = peers;
-        this.leadsHere = leadsHere;
+        this.releases = releases;
         this.entry = entry;
         this.beforeJoin = beforeJoin;
         this.thread = Threads.daemon("registration", this::run);
@@ -122,7 +114,8 @@ final class Registration implements AutoCloseable {
         }
     }
 
-    private static boolean isFinal(ErrorCode code) {
+    /** Whether the cluster refuses this broker for good. */
+    static boolean isFinal(ErrorCode code) {
         return code == ErrorCode.STALE_BROKER
                 || code == ErrorCode.BROKER_ID_IN_USE
                 || code == ErrorCode.WRONG_CLUSTER
@@ -147,19 +140,8 @@ final class Registration implements AutoCloseable {
         if (leaders.broker(ShardEntry.METADATA_SHARD) == LeaderTable.UNKNOWN) {
             return;
         }
-        ClusterImage image = metadata.image();
-        if (image.clusterId() == null && leadsHere.getAsBoolean()) {
-            metadata.brokers().form(formation.clusterId(), firstShards(formation));
-            LOG.info(
-                    "Formed cluster {} of {} brokers",
-                    formation.clusterId(),
-                    formation.voters().size());
-        }
-        if (image.formats() < formation.formats()) {
-            // Every broker ensures it before it registers: the broker that formed the cluster may have died in between.
-            metadata.brokers().raiseFormats(formation.formats());
-        }
-        BrokerEntry before = image.brokers().get(entry.id());
+        var unused = releases.run(); // Other members may have started since the last check.
+        BrokerEntry before = metadata.image().brokers().get(entry.id());
         Peer old = before == null || before.incarnation() == entry.incarnation() ? null : before.peer();
         // A leader of an earlier release does not check this.
         new DuplicateCheck(peers).require(old, Objects.requireNonNull(entry.peer()));
@@ -185,22 +167,6 @@ final class Registration implements AutoCloseable {
                             + " since its last upgrade was finalized, but this broker supports only formats up to "
                             + Formats.NEWEST + ". Upgrade the broker.");
         }
-    }
-
-    /**
-     * Returns the shards of a new cluster. Every seed has a replica of every shard; the preferred leaders are assigned
-     * round-robin.
-     */
-    static List<ShardEntry> firstShards(Formation formation) {
-        List<Integer> brokers = formation.voters().stream().map(Peer::broker).toList();
-        List<ShardEntry> shards = new ArrayList<>();
-        for (int id = 0; id <= formation.dataShards(); id++) {
-            List<Integer> replicas = new ArrayList<>(brokers);
-            Collections.rotate(replicas, id == 0 ? 0 : -((id - 1) % brokers.size()));
-            shards.add(new ShardEntry(
-                    id, id == ShardEntry.METADATA_SHARD ? ShardEntry.Kind.METADATA : ShardEntry.Kind.DATA, replicas));
-        }
-        return shards;
     }
 
     @Override

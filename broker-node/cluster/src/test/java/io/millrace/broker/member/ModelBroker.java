@@ -109,12 +109,15 @@ final class ModelBroker implements Introduction {
 
     private void activate(PeerBook known) {
         MetadataFollower follower = new MetadataFollower(leaders, calls, view, id, this::leads, () -> disk.replica);
+        MetadataShard metadata = MetadataShard.inCluster(view, this::change, router, Duration.ofSeconds(5), node);
+        ReleaseCheck releases = new ReleaseCheck(id, known, view::image, calls, node.pool(), node);
+        RequiredFormats formats =
+                new RequiredFormats(metadata, known.formation(), this::leads, follower::isCurrent, releases::run, node);
         Registration registration = new Registration(
-                MetadataShard.inCluster(view, this::change, router, Duration.ofSeconds(5), node),
-                known.formation(),
+                metadata,
                 leaders,
                 calls,
-                this::leads,
+                releases,
                 BrokerEntry.of(id, peer.incarnation(), "", peer.host(), 1, peer),
                 () -> {});
         LeaderSearch search = new LeaderSearch(
@@ -142,7 +145,7 @@ final class ModelBroker implements Introduction {
         everyBlocking(500 * MILLIS, () -> {
             if (registration.isDone()) {
                 registration.outcome().join().or(registration::renew).ifPresent(this::refused);
-            } else {
+            } else if (formats.step() == null) {
                 registration.step();
             }
         });

@@ -9,7 +9,7 @@ import java.util.UUID;
  *
  * @param dataShards of the cluster
  * @param voters the seeds, in the order of their ids
- * @param formats that the cluster writes from its beginning: the newest that all seeds know
+ * @param formats that the cluster has at least. In a new cluster these are the newest that all seeds know
  * @param security what the cluster requires of connections, as far as the broker knows that has this value
  */
 public record Formation(UUID clusterId, int dataShards, List<Peer> voters, int formats, SecurityLevel security) {

@@ -1,5 +1,6 @@
 package io.millrace.broker.cluster;
 
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.util.ArrayList;
@@ -83,6 +84,11 @@ public final class Forming {
         }
         if (fault != null) {
             return new Decision.Refuse(fault);
+        }
+        for (Member member : told.values()) {
+            if (member.formats() < Formats.OLDEST) {
+                return new Decision.Refuse(UnsupportedRelease.fault(member.peer()));
+            }
         }
         for (Member member : told.values()) {
             Formation formation = member.formed();
@@ -216,7 +222,7 @@ public final class Forming {
                 wanted == null ? newCluster : wanted,
                 Math.multiplyExact(shardsPerBroker(founders), voters.size()),
                 voters,
-                formats,
+                hasData ? Formats.OLDEST : formats, // Growing must not finalize an upgrade.
                 security));
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.millrace.broker.cluster.Forming.Answer;
 import io.millrace.broker.cluster.Forming.Decision;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a new broker does by what the seeds say, in every case; and that one cluster comes of it, however brokers come, die and lose their disks. */
 final class FormingTest {
+    private static final int FORMATS = Formats.NEWEST;
     private static final UUID CLUSTER = new UUID(7, 7);
     private static final UUID OTHER = new UUID(8, 8);
 
@@ -41,17 +43,18 @@ final class FormingTest {
     }
 
     private static Member fresh(int broker, int seeds) {
-        return new Member(peer(broker, 100 + broker), null, seeds(seeds), 2, 1, SecurityLevel.OPEN, null, false);
+        return new Member(peer(broker, 100 + broker), null, seeds(seeds), 2, FORMATS, SecurityLevel.OPEN, null, false);
     }
 
     private static Member standalone(int broker) {
-        return new Member(peer(broker, 100 + broker), OTHER, seeds(3), 4, 1, SecurityLevel.OPEN, null, true);
+        return new Member(peer(broker, 100 + broker), OTHER, seeds(3), 4, FORMATS, SecurityLevel.OPEN, null, true);
     }
 
     @Test
     void aSeedWithStandaloneDataFormsTheClusterAloneWhateverItsId() {
         Map<Address, Answer> answers = told(fresh(1, 3), standalone(2), fresh(3, 3));
-        Formation formation = new Formation(OTHER, 4, List.of(peer(2, 102)), 1, SecurityLevel.OPEN);
+        // The data may be that of an upgrade that is not finalized.
+        Formation formation = new Formation(OTHER, 4, List.of(peer(2, 102)), Formats.OLDEST, SecurityLevel.OPEN);
 
         assertThat(waits(Forming.decide(fresh(1, 3), answers, new UUID(1, 1)))).contains("broker 2");
         assertThat(Forming.decide(standalone(2), answers, OTHER)).isEqualTo(new Decision.Form(formation));
@@ -74,7 +77,7 @@ final class FormingTest {
     }
 
     private static Member sized(int broker, int shards, boolean isAutomatic) {
-        return new Member(peer(broker, 100 + broker), null, seeds(3), shards, 1, SecurityLevel.OPEN, null, false)
+        return new Member(peer(broker, 100 + broker), null, seeds(3), shards, FORMATS, SecurityLevel.OPEN, null, false)
                 .withAutomaticShards(isAutomatic);
     }
 
@@ -86,7 +89,7 @@ final class FormingTest {
 
     @Test
     void standaloneDataIsNeverMergedWithOtherData() {
-        Formation grown = new Formation(OTHER, 4, List.of(peer(2, 102)), 1, SecurityLevel.OPEN);
+        Formation grown = new Formation(OTHER, 4, List.of(peer(2, 102)), FORMATS, SecurityLevel.OPEN);
         for (Member other : List.of(standalone(3), fresh(3, 3).formed(grown))) {
             Decision decision = Forming.decide(standalone(2), told(fresh(1, 3), standalone(2), other), OTHER);
             assertThat(refuses(decision).code()).isEqualTo(ErrorCode.WRONG_CLUSTER);
@@ -174,7 +177,7 @@ final class FormingTest {
 
     @Test
     void otherListsOfSeedsAreWaitedOutAloud() {
-        Member odd = new Member(peer(3, 103), null, seeds(2), 2, 1, SecurityLevel.OPEN, null, false);
+        Member odd = new Member(peer(3, 103), null, seeds(2), 2, FORMATS, SecurityLevel.OPEN, null, false);
         Map<Address, Answer> answers = told(fresh(1, 3), fresh(2, 3), odd);
         assertThat(waits(Forming.decide(fresh(1, 3), answers, CLUSTER)))
                 .contains("host-3:7072 has a different seed list");
@@ -187,12 +190,12 @@ final class FormingTest {
 
     @Test
     void whatOneHasFormedIsTakenOverOrJoined() {
-        Formation formation =
-                new Formation(CLUSTER, 6, List.of(peer(1, 101), peer(2, 102), peer(3, 103)), 1, SecurityLevel.OPEN);
+        Formation formation = new Formation(
+                CLUSTER, 6, List.of(peer(1, 101), peer(2, 102), peer(3, 103)), FORMATS, SecurityLevel.OPEN);
         Map<Address, Answer> answers = told(fresh(1, 3).formed(formation), fresh(2, 3));
         answers.put(address(3), new Answer.Silent("dead"));
         assertThat(Forming.decide(fresh(2, 3), answers, OTHER)).isEqualTo(new Decision.Form(formation));
-        Member lostItsDisk = new Member(peer(2, 555), null, seeds(3), 2, 1, SecurityLevel.OPEN, null, false);
+        Member lostItsDisk = new Member(peer(2, 555), null, seeds(3), 2, FORMATS, SecurityLevel.OPEN, null, false);
         Map<Address, Answer> seen = told(fresh(1, 3).formed(formation), lostItsDisk);
         assertThat(Forming.decide(lostItsDisk, seen, OTHER)).isEqualTo(new Decision.Join(formation));
         assertThat(Forming.decide(fresh(4, 3), told(fresh(3, 3).formed(formation)), OTHER))
@@ -201,9 +204,19 @@ final class FormingTest {
 
     @Test
     void aClusterBeginsWithTheNewestFormatsThatAllSeedsKnow() {
-        Map<Address, Answer> answers = told(knowing(1, 3), knowing(2, 2), knowing(3, 4));
-        Decision decision = Forming.decide(knowing(1, 3), answers, CLUSTER);
-        assertThat(((Decision.Form) decision).formation().formats()).isEqualTo(2);
+        Map<Address, Answer> answers = told(fresh(1, 3), knowing(2, Formats.OLDEST), knowing(3, FORMATS + 1));
+        Decision decision = Forming.decide(fresh(1, 3), answers, CLUSTER);
+        assertThat(((Decision.Form) decision).formation().formats()).isEqualTo(Formats.OLDEST);
+    }
+
+    @Test
+    void aSeedOfAnUnsupportedReleaseIsNeitherFormedWithNorJoined() {
+        Member old = knowing(2, Formats.OLDEST - 1);
+        Formation formation = new Formation(CLUSTER, 2, List.of(old.peer()), old.formats(), SecurityLevel.OPEN);
+        for (Member seed : List.of(old, old.formed(formation))) {
+            Decision decision = Forming.decide(fresh(1, 3), told(fresh(1, 3), seed, fresh(3, 3)), CLUSTER);
+            assertThat(refuses(decision)).isEqualTo(UnsupportedRelease.fault(old.peer()));
+        }
     }
 
     private static Member knowing(int broker, int formats) {
@@ -211,7 +224,7 @@ final class FormingTest {
     }
 
     private static Member wanting(int broker, @Nullable SecurityLevel level) {
-        return new Member(peer(broker, 100 + broker), null, seeds(3), 2, 2, level, null, false);
+        return new Member(peer(broker, 100 + broker), null, seeds(3), 2, FORMATS, level, null, false);
     }
 
     private static Decision decision(@Nullable SecurityLevel third) {
@@ -232,11 +245,11 @@ final class FormingTest {
 
     @Test
     void aConfiguredClusterIdCounts() {
-        Member wants = new Member(peer(2, 102), OTHER, seeds(3), 2, 1, SecurityLevel.OPEN, null, false);
+        Member wants = new Member(peer(2, 102), OTHER, seeds(3), 2, FORMATS, SecurityLevel.OPEN, null, false);
         Decision decision = Forming.decide(fresh(1, 3), told(fresh(1, 3), wants, fresh(3, 3)), CLUSTER);
         assertThat(((Decision.Form) decision).formation().clusterId()).isEqualTo(OTHER);
-        Formation formation =
-                new Formation(CLUSTER, 6, List.of(peer(1, 101), peer(2, 102), peer(3, 103)), 1, SecurityLevel.OPEN);
+        Formation formation = new Formation(
+                CLUSTER, 6, List.of(peer(1, 101), peer(2, 102), peer(3, 103)), FORMATS, SecurityLevel.OPEN);
         assertThat(refuses(Forming.decide(wants, told(fresh(1, 3).formed(formation)), CLUSTER))
                         .code())
                 .isEqualTo(ErrorCode.WRONG_CLUSTER);
@@ -244,8 +257,8 @@ final class FormingTest {
 
     @Test
     void seedsOfTwoClustersAreRefused() {
-        Formation one = new Formation(CLUSTER, 2, List.of(peer(1, 101)), 1, SecurityLevel.OPEN);
-        Formation two = new Formation(OTHER, 2, List.of(peer(2, 102)), 1, SecurityLevel.OPEN);
+        Formation one = new Formation(CLUSTER, 2, List.of(peer(1, 101)), FORMATS, SecurityLevel.OPEN);
+        Formation two = new Formation(OTHER, 2, List.of(peer(2, 102)), FORMATS, SecurityLevel.OPEN);
         assertThat(refuses(Forming.decide(
                                 fresh(3, 3),
                                 told(fresh(1, 3).formed(one), fresh(2, 3).formed(two)),
@@ -259,7 +272,7 @@ final class FormingTest {
         Map<Address, Answer> answers = allNew(3);
         answers.put(
                 address(3),
-                new Answer.Told(new Member(peer(2, 999), null, seeds(3), 2, 1, SecurityLevel.OPEN, null, false)));
+                new Answer.Told(new Member(peer(2, 999), null, seeds(3), 2, FORMATS, SecurityLevel.OPEN, null, false)));
         assertThat(refuses(Forming.decide(fresh(1, 3), answers, CLUSTER)).code())
                 .isEqualTo(ErrorCode.BROKER_ID_IN_USE);
         assertThat(refuses(Forming.decide(fresh(2, 3), answers, CLUSTER)).code())
@@ -287,7 +300,7 @@ final class FormingTest {
         }
 
         private Member member() {
-            return new Member(peer(id, incarnation), null, seeds(3), 1, 1, SecurityLevel.OPEN, written, false);
+            return new Member(peer(id, incarnation), null, seeds(3), 1, FORMATS, SecurityLevel.OPEN, written, false);
         }
     }
 

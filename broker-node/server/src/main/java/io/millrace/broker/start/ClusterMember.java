@@ -27,6 +27,7 @@ import io.millrace.broker.metadata.routing.Routes;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.ops.ClusterHealth;
 import io.millrace.broker.ops.Reach;
+import io.millrace.broker.ops.Readiness;
 import io.millrace.broker.periodic.PeriodicTasks;
 import io.millrace.broker.placement.LeaderRacks;
 import io.millrace.broker.repair.OtherReplicas;
@@ -282,6 +283,9 @@ final class ClusterMember implements ClusterRole {
             checks.every("read-leases", ReadLeases.RENEWAL, leases::renew);
         }
         BrokerMetrics.members(host.metrics(), membership, own.shards(), host.changes(), host.view()::image);
+        member.awaitFormats(core.metadata(), checks, this::waitsFor);
+        host.readiness().by(host.opening()::state);
+        host.startReport().waitsFor(List::of);
         return new Running(
                 member,
                 fencing,
@@ -289,6 +293,13 @@ final class ClusterMember implements ClusterRole {
                 forwarding,
                 parts,
                 () -> host.startReport().waitsFor(membership::unconnected));
+    }
+
+    /** Reports why the start cannot continue yet, and fails if the cluster has replaced this data directory. */
+    private void waitsFor(String reason) {
+        fencing.check();
+        host.readiness().by(() -> new Readiness.State(0, own.shards().ids().size(), 0, List.of(reason)));
+        host.startReport().waitsFor(membership::unconnected);
     }
 
     private record Running(

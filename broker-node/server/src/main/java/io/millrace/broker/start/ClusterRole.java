@@ -7,6 +7,7 @@ import io.millrace.broker.cluster.WallClocks;
 import io.millrace.broker.forward.Forwarding;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.BrokerEntry;
+import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.replica.MetadataLeadership;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.broker.metadata.routing.Router;
@@ -71,7 +72,10 @@ public sealed interface ClusterRole permits Standalone, ClusterMember {
     /** Returns the check of any broker's replicas, given that of this broker's. */
     Verification.Replicas replicaChecks(ReplicaCheck local);
 
-    /** Starts the role's work. A standalone broker blocks until it leads its shards. */
+    /**
+     * Starts the role's work, and blocks until this broker's metadata has at least {@link Formats#OLDEST}. A member waits
+     * for that without a timeout. A standalone broker also waits until it leads its shards.
+     */
     Active activate(CoreParts core);
 
     /** A role whose broker has a core. */

@@ -157,12 +157,12 @@ public record Host(
                             + directory.identity().clusterId()
                             + ", but cluster.seeds is empty. Set cluster.seeds.");
         }
-        if (directory.isStandalone() && !isStandalone && storedFormats(directory) < Formats.THIRD) {
+        if (directory.isStandalone() && !isStandalone && storedFormats(directory) < Formats.OLDEST) {
             throw Faults.failed(
                     ErrorCode.WRONG_CLUSTER,
                     directory.root().toString(),
-                    "The data directory belongs to a standalone broker that has not stored formats 3, which it needs to"
-                            + " become a cluster. Start it without cluster.seeds, run `millrace cluster finalize`, and stop it"
+                    "The data directory belongs to a standalone broker that has not stored formats " + Formats.OLDEST
+                            + ", which it needs to become a cluster. Start it once without cluster.seeds, and stop it"
                             + " gracefully. Then set cluster.seeds again.");
         }
     }

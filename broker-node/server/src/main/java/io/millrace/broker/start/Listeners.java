@@ -17,7 +17,6 @@ import io.millrace.broker.login.AdminToken;
 import io.millrace.broker.manage.Definitions;
 import io.millrace.broker.member.OwnReplicas;
 import io.millrace.broker.metadata.image.BrokerEntry;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.topic.TopicSizes;
 import io.millrace.broker.metrics.BrokerMetrics;
 import io.millrace.broker.metrics.ReplicaMetrics;
@@ -94,7 +93,7 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
         host.parts().onStop("AMQP connections", () -> amqp.stop(config.stopGrace()));
         ports.addAll(amqp.open(grpc.groupCount()));
         List<BrokerEntry.Listener> advertised = List.of();
-        if (wantsKafka(host, config, isEmbedded)) {
+        if (wantsKafka(config, isEmbedded)) {
             KafkaListener kafka = host.parts().add("Kafka listener", new KafkaListener(config, core, context));
             ports.addAll(kafka.ports());
             advertised = kafka.advertised();
@@ -206,11 +205,9 @@ public record Listeners(GrpcServer grpc, List<OpenPort> ports, BrokerEntry entry
                 isEmbedded);
     }
 
-    private static boolean wantsKafka(Host host, BrokerConfig config, boolean isEmbedded) {
+    private static boolean wantsKafka(BrokerConfig config, boolean isEmbedded) {
         ProtocolPort port = config.kafka().port();
-        // An upgrade alone must not take the default port from a Kafka on the same machine.
-        boolean mayTakeDefault = !isEmbedded && host.view().image().formats() >= Formats.THIRD;
-        return port.isEnabled() || (mayTakeDefault && port.isWanted(config.tls().security()));
+        return port.isEnabled() || (!isEmbedded && port.isWanted(config.tls().security()));
     }
 
     private static void sample(Host host, Core core, OwnReplicas own, History history) {

@@ -32,7 +32,7 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
     private static final Set<ErrorCode> TRANSIENT = Set.of(
             ErrorCode.NOT_LEADER, ErrorCode.SHARD_UNAVAILABLE, ErrorCode.UNKNOWN_OUTCOME, ErrorCode.DEADLINE_EXCEEDED);
 
-    /** Waits for the metadata's leader and the logs; in a new cluster, writes the metadata's first entries. */
+    /** Waits for the metadata's leader and the logs; writes the first entries of new metadata, or raises old formats. */
     void form(MetadataShard metadata, UUID clusterId, int broker, SortedSet<Integer> shards) {
         awaitLeader();
         awaitLogs(shards);
@@ -43,6 +43,11 @@ record SingleBrokerBootstrap(OwnReplicas own, Semaphore metadataLed, LongSupplie
             }
             if (metadata.image().brokers().isEmpty()) { // before it registers, a broker has served no client
                 metadata.brokers().raiseFormats(Formats.NEWEST);
+            }
+            int stored = metadata.image().formats();
+            if (stored < Formats.OLDEST) {
+                metadata.brokers().raiseFormats(Formats.OLDEST);
+                LOG.info("Raised the formats from {} to {}", stored, Formats.OLDEST);
             }
         });
     }

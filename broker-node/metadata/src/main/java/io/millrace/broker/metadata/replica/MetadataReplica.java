@@ -67,6 +67,9 @@ public final class MetadataReplica implements AutoCloseable {
     @GuardedBy("proposing")
     private long checkpointedIndex;
 
+    @GuardedBy("proposing")
+    private int checkpointedFormats;
+
     /**
      * @param time of the entries; its wall clock is read once, and is used where there is no entry yet
      * @param timeout of one change
@@ -98,6 +101,7 @@ public final class MetadataReplica implements AutoCloseable {
         this.timeout = timeout;
         this.clock = new ShardClock(machine.timeMicros(), TimeUnit.MILLISECONDS.toMicros(time.millis()), time::nanos);
         this.checkpointedIndex = index.applied().raftIndex();
+        this.checkpointedFormats = machine.image().formats();
         this.callClock = callClock;
         this.proposer = proposer;
         this.commands = new CommandQueue(this::write, proposer);
@@ -384,11 +388,14 @@ public final class MetadataReplica implements AutoCloseable {
 
     @GuardedBy("proposing")
     private void checkpointWhenDue() {
+        int formats = machine.image().formats();
         long applied = machine.applied().raftIndex();
-        if (applied - checkpointedIndex >= ENTRIES_PER_CHECKPOINT) {
+        // After a crash, a member can start without a majority only if its rows have the formats that it requires.
+        if (applied - checkpointedIndex >= ENTRIES_PER_CHECKPOINT || formats > checkpointedFormats) {
             index.flush();
             log.checkpointed(applied);
             checkpointedIndex = applied;
+            checkpointedFormats = formats;
         }
     }
 
