@@ -59,7 +59,6 @@ record MessageTransfers(Services services, BlockingCalls calls, EventLoopGroup l
     }
 
     private CompletableFuture<Boolean> store(Caller caller, ExchangeMessage message) {
-        services.publisher().checkStorable(message.body().length);
         AmqpExchanges exchanges = services.exchanges().of(caller.namespace());
         exchanges.checkPublish(message.exchange());
         byte[] properties = ContentProperties.encode(message.properties());

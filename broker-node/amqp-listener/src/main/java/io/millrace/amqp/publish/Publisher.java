@@ -7,7 +7,6 @@ import io.millrace.amqp.reply.ReplyAddress;
 import io.millrace.amqp.reply.ReplyRoutes;
 import io.millrace.amqp.state.Deaths.Reason;
 import io.millrace.amqp.topology.AmqpExchanges.Target;
-import io.millrace.amqp.wire.AmqpException;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.admission.Admission;
 import io.millrace.broker.admission.Lane;
@@ -18,7 +17,6 @@ import io.millrace.broker.metadata.image.TopicConfig;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
 import io.netty.channel.EventLoopGroup;
 import java.nio.ByteBuffer;
@@ -75,17 +73,6 @@ public final class Publisher {
         this.nanos = context.nanos();
         this.mayForward = context.forwarding() != null;
         this.replies = new ReplyRoutes(core.partitions()::image, context);
-    }
-
-    /** @throws AmqpException PRECONDITION_FAILED if a body of this size has to wait for the end of an upgrade */
-    public void checkStorable(int bodyBytes) {
-        try {
-            core.appends()
-                    .batchLimits()
-                    .requireFormats(bodyBytes, core.partitions().image());
-        } catch (FaultException e) {
-            throw AmqpException.preconditionFailed(e.fault().message());
-        }
     }
 
     /**

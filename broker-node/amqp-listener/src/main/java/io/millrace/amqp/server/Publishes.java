@@ -142,7 +142,6 @@ final class Publishes {
         inbox.expect(assembly.expectedBytes());
         inbox.arrived(assembly.arrivedBytes());
         inbox.checkInterleaved();
-        services.publisher().checkStorable(assembly.bodyBytes());
         connection.publishGate().admit(assembly.expectedBytes());
         publishIfComplete();
     }

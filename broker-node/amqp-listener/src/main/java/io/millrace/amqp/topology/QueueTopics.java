@@ -71,7 +71,7 @@ final class QueueTopics {
                 + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
         Topics.Request wanted =
                 new Topics.Request(topic, 1, 0, Placement.CLIENT, topicConfig(declaration), "", declared);
-        return declares.declare(ListenerQueues.caller(queue.namespace()), wanted, name, settings, deadline())
+        return declares.declare(ListenerQueues.caller(queue.namespace()), wanted, name, settings)
                 .thenApply(done -> true);
     }
 
@@ -107,10 +107,7 @@ final class QueueTopics {
                             return admin.drain(known).begin(keepsTopic);
                         },
                         calls)
-                .thenCompose(drain -> drain.awaitAsync(calls)
-                        .thenCompose(waited -> drain.isStored()
-                                ? CompletableFuture.completedFuture(true)
-                                : discard(known, keepsTopic)));
+                .thenCompose(drain -> drain.awaitAsync(calls));
     }
 
     /** Has the leader dead-letter the messages that have expired or overflowed, which it does before a count. Blocks. */

@@ -2,7 +2,6 @@ package io.millrace.broker.clean;
 
 import io.millrace.broker.metadata.backup.BackupState;
 import io.millrace.broker.metadata.backup.ErasedTopics;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
@@ -58,8 +57,7 @@ public final class BackupErasures {
      */
     @Nullable
     ErasedBackups erased(Topic topic) {
-        if (metadata.image().formats() < Formats.THIRD
-                || metadata.scale().confirmedImage().backups().repositories().isEmpty()) {
+        if (metadata.scale().confirmedImage().backups().repositories().isEmpty()) {
             return null;
         }
         record(topic);

@@ -8,7 +8,6 @@ import io.millrace.broker.fetch.ReadLeases;
 import io.millrace.broker.leader.Retry;
 import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -149,9 +148,6 @@ public record Erasures(
      * @return metadata that names every shard which has had the records
      */
     private ClusterImage endReassignments(Topic topic, Listener listener) {
-        if (metadata.image().formats() < Formats.THIRD) {
-            return metadata.image();
-        }
         for (Reassignment one :
                 metadata.scale().confirmedImage().layout().reassignments().values()) {
             if (one.hasTopic(topic.id())) {

@@ -319,12 +319,11 @@ public record ClassicGroups(
         check(caller, Operation.DESCRIBE, name);
         QualifiedName qualified = caller.qualify(name);
         Route home = new Route(partitions.home(qualified), partitions.image());
-        boolean confirms = isStable && partitions.image().formats() >= Formats.THIRD;
-        var unused = commands.router().await(deadlineNanos, scope -> partitions.readable(scope, home, confirms));
+        var unused = commands.router().await(deadlineNanos, scope -> partitions.readable(scope, home, isStable));
         Group group = partitions.shard(home.shard()).groups().get(qualified.key());
         if (group == null) {
             return List.of();
         }
-        return positions.read(group.id(), shards, confirms, deadlineNanos);
+        return positions.read(group.id(), shards, isStable, deadlineNanos);
     }
 }

@@ -192,7 +192,7 @@ public final class GroupCoordinator {
     }
 
     private void check(QualifiedName group, Joining joining) {
-        Groups.checkNativeName(group, partitions.image());
+        Groups.checkNativeName(group);
         Fault fault = null;
         for (String topic : joining.facts().topics()) {
             fault = fault == null ? TopicName.fault(topic) : fault;

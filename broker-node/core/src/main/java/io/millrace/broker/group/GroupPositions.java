@@ -2,7 +2,6 @@ package io.millrace.broker.group;
 
 import io.millrace.broker.leader.CallScope;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.PositionOrder;
@@ -105,7 +104,7 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
     /**
      * Returns the positions of a group in some shards. Blocks.
      *
-     * @param isConfirmed whether the leaders confirm their leadership first, as they can from formats 3 on
+     * @param isConfirmed whether the leaders confirm their leadership first
      * @throws FaultException the fault of a leader that does not answer
      */
     List<PositionStanding> read(
@@ -113,12 +112,8 @@ record GroupPositions(ShardCommands commands, PositionCalls calls, Executor exec
         return commands.router()
                 .run(
                         deadlineNanos,
-                        image -> flatten(ItemResult.orThrow(byShard(
-                                image,
-                                shards.apply(image),
-                                group,
-                                isConfirmed && image.formats() >= Formats.THIRD,
-                                deadlineNanos))));
+                        image -> flatten(ItemResult.orThrow(
+                                byShard(image, shards.apply(image), group, isConfirmed, deadlineNanos))));
     }
 
     private static List<PositionStanding> flatten(Map<Integer, List<PositionStanding>> byShard) {

@@ -2,7 +2,6 @@ package io.millrace.broker.group;
 
 import com.google.common.collect.ImmutableList;
 import com.google.common.primitives.Ints;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.ShareRules;
 import io.millrace.broker.share.ShareQueues;
 import io.millrace.error.ErrorCode;
@@ -104,38 +103,14 @@ public enum GroupSetting {
         }
     }
 
-    /**
-     * Returns the stored form of a value, which is empty for null. Faults: INVALID_CONFIG.
-     *
-     * @param formats of the cluster. A value is refused while some brokers may not apply it
-     */
-    public static String normalize(String key, @Nullable String value, int formats) {
+    /** Returns the stored form of a value, which is empty for null. Faults: INVALID_CONFIG. */
+    public static String normalize(String key, @Nullable String value) {
         GroupSetting setting = Stream.of(values())
                 .filter(one -> one.key.equals(key))
                 .findAny()
                 .orElseThrow(() -> invalid("Unknown group config " + key + ". The supported ones are "
                         + Stream.of(values()).map(GroupSetting::key).collect(Collectors.joining(", ")) + "."));
-        if (value == null) {
-            return "";
-        }
-        String normal = setting.parse(value.strip().toLowerCase(Locale.ROOT));
-        if (formats < Formats.FOURTH && setting.needsFourthFormats(normal)) {
-            throw invalid(key + "=" + normal + " needs formats " + Formats.FOURTH
-                    + ". After upgrading all brokers, run: millrace cluster finalize");
-        }
-        return normal;
-    }
-
-    private boolean needsFourthFormats(String value) {
-        return switch (this) {
-            case CONSUMER_ASSIGNMENT_INTERVAL_MS,
-                    SHARE_ASSIGNMENT_INTERVAL_MS,
-                    SHARE_PARTITION_MAX_RECORD_LOCKS,
-                    SHARE_RENEW_ACKNOWLEDGE_ENABLE -> true;
-            case SHARE_AUTO_OFFSET_RESET -> value.startsWith(BY_DURATION);
-            case SHARE_ISOLATION_LEVEL -> !value.equals(defaultValue);
-            default -> false;
-        };
+        return value == null ? "" : setting.parse(value.strip().toLowerCase(Locale.ROOT));
     }
 
     private String parse(String value) {

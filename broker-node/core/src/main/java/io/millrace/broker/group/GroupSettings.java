@@ -4,7 +4,6 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Groups;
@@ -50,16 +49,14 @@ public record GroupSettings(Partitions partitions, ShardCommands commands, Share
             long deadlineNanos) {
         Change change = caller.change(Operation.ALTER_CONFIGS, Resource.group(name));
         Map<String, String> changes = new TreeMap<>();
-        int formats = partitions.image().formats();
-        values.forEach((key, value) -> changes.put(key, GroupSetting.normalize(key, value, formats)));
+        values.forEach((key, value) -> changes.put(key, GroupSetting.normalize(key, value)));
         if (!validateOnly) {
             change.with(changes.toString()).run(() -> call(caller.qualify(name), changes, deadlineNanos));
         }
     }
 
     private Map<String, String> call(QualifiedName name, Map<String, String> changes, long deadlineNanos) {
-        Formats.require(Formats.THIRD, partitions.image(), "A group config");
-        Groups.checkNativeName(name, partitions.image());
+        Groups.checkNativeName(name);
         GroupSettingsRequest request = GroupSettingsRequest.newBuilder()
                 .setName(name.key())
                 .putAllChanges(changes)

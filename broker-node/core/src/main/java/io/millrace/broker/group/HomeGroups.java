@@ -38,7 +38,7 @@ record HomeGroups(Partitions partitions) {
         Shard home = partitions.shard(partitions.home(name));
         Group group = home.groups().get(name.key());
         if (group == null) {
-            Groups.checkNativeName(name, partitions.image());
+            Groups.checkNativeName(name);
             throw Faults.failed(
                     ErrorCode.UNKNOWN_GROUP,
                     GroupName.resource(name),
@@ -49,7 +49,7 @@ record HomeGroups(Partitions partitions) {
 
     /** Throws INVALID_GROUP_NAME if no group can have the name. */
     void check(QualifiedName name) {
-        Groups.checkName(name, partitions.image());
+        Groups.checkName(name);
     }
 
     /** Returns all groups whose home shards this broker leads. */

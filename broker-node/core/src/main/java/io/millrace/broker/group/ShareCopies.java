@@ -1,6 +1,5 @@
 package io.millrace.broker.group;
 
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.IdBytes;
 import io.millrace.broker.metadata.routing.CallPolicy;
 import io.millrace.broker.metadata.routing.CallTarget;
@@ -26,9 +25,8 @@ public record ShareCopies(ClassicGroups classic) {
         classic.commands().router().handlers().register(PeerServiceGrpc.getCopyShareGroupMethod(), this::handle);
     }
 
-    /** As {@link ShareGroups#copy}. Creates the group if necessary. Needs formats 4. */
+    /** As {@link ShareGroups#copy}. Creates the group if necessary. */
     public void copy(QualifiedName name, UUID topic, Map<Integer, Long> offsets, long deadlineNanos) {
-        Formats.require(Formats.FOURTH, classic.partitions().image(), "Copying a share group");
         CopyShareGroupRequest request = CopyShareGroupRequest.newBuilder()
                 .setName(name.key())
                 .setTopicId(IdBytes.of(topic))

@@ -73,7 +73,7 @@ public final class BrokerDirectory {
                     "The cluster has no broker " + id + ". Its brokers are "
                             + brokers.router().members() + ".");
         }
-        brokers.checkAvailable(id);
+        brokers.checkReachable(id);
         return BrokerWire.decode(brokers.router()
                 .callBroker(
                         id,

@@ -1,14 +1,12 @@
 package io.millrace.broker.manage;
 
 import com.google.common.collect.Maps;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.protocol.Faults;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.function.IntConsumer;
 
 /**
  * Collects a list from all brokers, and names those that are missing from it. Thread safe.
@@ -22,7 +20,7 @@ public record BrokerSurvey(Router router, OptionalLong endNanos) {
     private static final long MAX_MARGIN_NANOS = Duration.ofSeconds(1).toNanos();
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    /** @param missing the brokers that failed, did not respond in time, or may not be queried yet */
+    /** @param missing the brokers that failed, or did not respond in time */
     record Answers<T>(List<T> values, List<Integer> missing) {}
 
     /** Creates a survey without an end. */
@@ -45,15 +43,7 @@ public record BrokerSurvey(Router router, OptionalLong endNanos) {
         return Math.min(router.deadline(TIMEOUT), endNanos.orElse(Long.MAX_VALUE));
     }
 
-    /** The calls are formats 3, so until the cluster is finalized only this broker answers them. */
-    void checkAvailable(int broker) {
-        checkReachable(broker);
-        if (!router.isLocal(broker)) {
-            Formats.require(Formats.THIRD, router.image(), "Querying broker " + broker + " through another broker");
-        }
-    }
-
-    private void checkReachable(int broker) {
+    void checkReachable(int broker) {
         if (!router.isReachable(broker)) {
             throw Faults.unavailable("broker/" + broker, "The broker is unreachable.");
         }
@@ -61,19 +51,10 @@ public record BrokerSurvey(Router router, OptionalLong endNanos) {
 
     /** Blocks until the question to each broker, including this one, has ended. */
     <T> Answers<T> run(Router.Call<List<T>> question) {
-        return run(this::checkAvailable, question);
-    }
-
-    /** As {@link #run}, also before the cluster is finalized. A broker of an older release is then missing. */
-    <T> Answers<T> runInAnyFormats(Router.Call<List<T>> question) {
-        return run(this::checkReachable, question);
-    }
-
-    private <T> Answers<T> run(IntConsumer check, Router.Call<List<T>> question) {
         var results = router.await(
                 deadlineNanos(),
                 scope -> router.atEveryBroker(scope, router.members(), to -> {
-                    check.accept(to.broker());
+                    checkReachable(to.broker());
                     return question.start(to);
                 }));
         return new Answers<>(

@@ -91,8 +91,7 @@ public final class Clients {
                         ErrorCode.UNKNOWN_CONNECTION, "connection", "There is no connection with this id or name.")
                 : Faults.unavailable(
                         "connection",
-                        "The connection was not found, but brokers " + listing.missingBrokers()
-                                + " did not respond, or the upgrade of the cluster is not finalized.");
+                        "The connection was not found, but brokers " + listing.missingBrokers() + " did not respond.");
     }
 
     /** Starts to close a connection, and sends an AMQP client the reason. Fails as {@link #find} does. */

@@ -7,7 +7,6 @@ import io.millrace.broker.access.Resource;
 import io.millrace.broker.manage.DefinitionFile.Item;
 import io.millrace.broker.manage.ImportTarget.Mode;
 import io.millrace.broker.manage.SkippedItems.Severity;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.RequestWorkers;
 import io.millrace.broker.metadata.topic.PolicyAdmin;
@@ -137,7 +136,6 @@ final class DefinitionImport {
             return;
         }
         DefinitionFormat.checkDefaultQueueType(type);
-        target.namespaces.partitions().requireFormats(Formats.FOURTH, "A default queue type");
         var unused = caller.administer(Operation.ALTER, Resource.namespace(caller.namespace()), false);
         if (isKept) {
             throw notImported(

@@ -6,7 +6,6 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.leader.Retry;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.Topic;
@@ -68,9 +67,7 @@ public final class QueueMeter {
     /** As {@link Messaging#statistics}. */
     public Map<String, QueueStatistics> statistics(Caller caller, List<String> names, Duration timeout) {
         BrokerSurvey survey = brokers.within(timeout);
-        // A leader of an older release never answers, and the counts of the others must not wait for it.
-        long deadline = brokers.router().clock().getAsLong()
-                + (partitions.image().formats() < Formats.THIRD ? 0 : Math.min(RETRY_NANOS, timeout.toNanos()));
+        long deadline = brokers.router().clock().getAsLong() + Math.min(RETRY_NANOS, timeout.toNanos());
         Retry retry = brokers.router().retry(ShardEntry.METADATA_SHARD);
         Map<String, QueueStatistics> all = new HashMap<>();
         while (true) {
@@ -91,7 +88,7 @@ public final class QueueMeter {
 
     private Map<String, QueueStatistics> collect(BrokerSurvey survey, Namespace namespace, List<Named> queues) {
         Map<String, List<MeasuredQueue>> parts =
-                survey.runInAnyFormats(broker -> measureAt(survey, broker, namespace, queues)).values().stream()
+                survey.run(broker -> measureAt(survey, broker, namespace, queues)).values().stream()
                         .collect(Collectors.groupingBy(MeasuredQueue::getQueue));
         Map<String, QueueStatistics> complete = new HashMap<>();
         for (Named queue : queues) {
@@ -204,7 +201,7 @@ public final class QueueMeter {
             RowCounts rows = new RowCounts(place, queue.queue().id());
             all.setDead(all.getDead() + rows.dead());
             if (all.getReady() + all.getUnacked() > 0) {
-                all.setOldestMillis(Math.max(all.getOldestMillis(), rows.oldestMillis(partitions.image())));
+                all.setOldestMillis(Math.max(all.getOldestMillis(), rows.oldestMillis()));
             }
         }
         return counted.toBuilder().setStatistics(all).build();

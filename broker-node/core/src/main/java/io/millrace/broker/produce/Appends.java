@@ -369,7 +369,7 @@ public record Appends(
     private BatchHeader checkHeader(Received received, TopicConfig config, boolean isInTransaction) {
         Place place = received.place();
         ByteBuffer batch = received.batch();
-        int maxBytes = batchLimits.maxBytes(place.topic(), config, partitions.image());
+        int maxBytes = batchLimits.maxBytes(place.topic(), config);
         if (batch.remaining() > maxBytes) {
             throw tooLarge(place, maxBytes, batch.remaining()).asException();
         }

@@ -1,6 +1,5 @@
 package io.millrace.broker.produce;
 
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.layout.Balance;
 import io.millrace.broker.metadata.replica.MetadataShard;
@@ -32,10 +31,7 @@ public final class BalanceExclusions {
     }
 
     void exclude(Topic topic) {
-        if (topic.balance() == Balance.ON
-                && metadata.image().formats() >= Formats.THIRD
-                && pending.size() < MAX_PENDING
-                && pending.add(topic.id())) {
+        if (topic.balance() == Balance.ON && pending.size() < MAX_PENDING && pending.add(topic.id())) {
             try {
                 background.execute(() -> store(topic));
             } catch (RejectedExecutionException e) {

@@ -195,11 +195,11 @@ final class FeedRequests {
 
     /** Whether a purge leaves the messages that are not due. The scan has to find them first. */
     private boolean keepsDelayed() {
-        return queue.isIndexed() && queue.keepsLeasedInPurge();
+        return queue.isIndexed();
     }
 
     private void writePurge(long to, long before) {
-        writer.writeAlone(new QueueChange.Purge(to, keepsDelayed(), queue.writesRuns()), result -> {
+        writer.writeAlone(new QueueChange.Purge(to, keepsDelayed(), true), result -> {
             QueueResult.Purged purged = (QueueResult.Purged) result;
             if (purged.more()) {
                 writePurge(to, before + purged.records());

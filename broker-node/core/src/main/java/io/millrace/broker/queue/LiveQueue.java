@@ -2,13 +2,11 @@ package io.millrace.broker.queue;
 
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.CoordinatorThread.Timer;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueuePolicy;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.queue.source.RecordLoader;
-import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.broker.queue.state.FeedMemory;
 import io.millrace.broker.queue.worker.CacheMemory;
 import io.millrace.broker.queue.worker.DeliveryCounts;
@@ -51,7 +49,6 @@ final class LiveQueue {
 
     private final UUID topic;
     private final Shared shared;
-    private final Partitions partitions;
     private final CoordinatorThread thread;
     private final DeliveryCounts counts;
     private final Runnable onDeath;
@@ -97,7 +94,6 @@ final class LiveQueue {
         this.policy = QueuePolicy.of(topic, entry);
         this.entry = entry;
         this.shared = shared;
-        this.partitions = shared.partitions();
         this.thread = shared.thread();
         this.counts = counts;
         this.onDeath = onDeath;
@@ -167,16 +163,6 @@ final class LiveQueue {
         return policy.isIndexed();
     }
 
-    /** Whether a purge leaves the messages that workers have alone. */
-    boolean keepsLeasedInPurge() {
-        return policy.isStrict() && StrictQueues.keepLeasedInPurge(partitions.image());
-    }
-
-    /** Whether all replicas can store a wide range of settled offsets in one row. */
-    boolean writesRuns() {
-        return partitions.image().formats() >= Formats.FOURTH;
-    }
-
     /** Returns the time by which leases expire. */
     long nanos() {
         return thread.nanos();
@@ -188,7 +174,7 @@ final class LiveQueue {
 
     /** Returns the first of some ranks, which keep dead letters in the order of their settlements; 0: they get none. */
     long takeRanks(int count) {
-        if (policy().deadLetterExchange() == null || partitions.image().formats() < Formats.FOURTH) {
+        if (policy().deadLetterExchange() == null) {
             return 0;
         }
         nextRank += count;

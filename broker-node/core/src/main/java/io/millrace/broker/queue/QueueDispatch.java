@@ -274,8 +274,8 @@ public final class QueueDispatch {
                 && (known.isTended() || known.hasFeed(place.id().number()))) {
             return known.request(place.id().number(), FeedRequests::count);
         }
-        boolean keepsLeased = StrictQueues.areOn(place.topic()) && StrictQueues.keepLeasedInPurge(partitions.image());
-        return CompletableFuture.supplyAsync(() -> new RowCounts(place, entry.id()).all(keepsLeased), loader.readers());
+        return CompletableFuture.supplyAsync(
+                () -> new RowCounts(place, entry.id()).all(StrictQueues.areOn(place.topic())), loader.readers());
     }
 
     /** Returns the leased messages of a queue on a partition that this broker leads. */

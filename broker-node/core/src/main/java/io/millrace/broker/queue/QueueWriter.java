@@ -191,10 +191,7 @@ final class QueueWriter {
 
     private void flush() {
         while (!drafts.isEmpty() && (log.isClosed() || mayWrite(drafts.element()))) {
-            WriteDraft part = log.isClosed() || queue.writesRuns()
-                    ? null
-                    : drafts.element().splitHoles();
-            WriteDraft draft = part == null ? drafts.remove() : part;
+            WriteDraft draft = drafts.remove();
             isLastAlone = draft.alone != null;
             pipeline.write(commands(draft));
             draft.afterwards.forEach(pipeline::afterwards);
@@ -263,7 +260,7 @@ final class QueueWriter {
             List<Settlement> all = new ArrayList<>();
             requests.forEach(request -> all.addAll(request.settlements()));
             return new QueueChange.Settle(
-                    all, queue.settings().maxFailures(), queue.keepsLeasedInPurge(), queue.takeRanks(all.size()));
+                    all, queue.settings().maxFailures(), queue.isStrict(), queue.takeRanks(all.size()));
         }
 
         @Override
@@ -333,12 +330,7 @@ final class QueueWriter {
             List<Delayed> rows =
                     Stream.concat(draft.delayed.stream(), urgent.stream()).toList();
             return new QueueChange.Lease(
-                    to,
-                    again,
-                    draft.holes,
-                    rows,
-                    new FirstLeases(from, first),
-                    !draft.holes.isEmpty() && queue.writesRuns());
+                    to, again, draft.holes, rows, new FirstLeases(from, first), !draft.holes.isEmpty());
         }
 
         @Override

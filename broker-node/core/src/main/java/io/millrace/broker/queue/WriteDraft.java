@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class WriteDraft {
     private static final int MAX_ITEMS = 500;
     private static final int MAX_SETTLEMENT_BYTES = 48 << 10;
-    private static final long MAX_HOLE_OFFSETS = 4 << 20;
 
     final List<Request> requests = new ArrayList<>();
     final List<Retired> retired = new ArrayList<>();
@@ -66,27 +65,6 @@ final class WriteDraft {
 
     Cause cause() {
         return cause;
-    }
-
-    /** Moves the first holes to a new draft if one command cannot set a bit for each offset. Null: it can. */
-    @Nullable
-    WriteDraft splitHoles() {
-        long room = MAX_HOLE_OFFSETS;
-        for (int i = 0; i < holes.size(); i++) {
-            Range hole = holes.get(i);
-            if (hole.to() - hole.from() > room) {
-                WriteDraft first = new WriteDraft(null);
-                first.holes.addAll(holes.subList(0, i));
-                if (room > 0) {
-                    first.holes.add(new Range(hole.from(), hole.from() + room));
-                }
-                holes.set(i, new Range(hole.from() + room, hole.to()));
-                holes.subList(0, i).clear();
-                return first;
-            }
-            room -= hole.to() - hole.from();
-        }
-        return null;
     }
 
     // Each of these methods returns false if the draft is full. An empty draft takes everything.

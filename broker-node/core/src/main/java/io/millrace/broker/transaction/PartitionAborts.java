@@ -24,7 +24,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Aborts the transaction that a producer has open in a partition. The home shard decides, as after a timeout, so all
- * participants get the same outcome. Needs formats 4. Thread safe; calls block for up to their deadline.
+ * participants get the same outcome. Thread safe; calls block for up to their deadline.
  */
 public record PartitionAborts(
         TransactionCoordinator coordinator, Partitions partitions, Router router, LongSupplier nanos) {

@@ -7,7 +7,6 @@ import io.millrace.broker.config.BrokerConfig;
 import io.millrace.broker.coordinator.CoordinatorRuntime;
 import io.millrace.broker.coordinator.CoordinatorThread;
 import io.millrace.broker.coordinator.LocalShards;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.routing.CallTarget;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Partitions.Place;
@@ -239,7 +238,6 @@ public final class TransactionCoordinator {
     private <T> CompletableFuture<T> checked(
             Caller caller, String id, Function<QualifiedName, CompletableFuture<T>> request) {
         try {
-            partitions.requireFormats(Formats.THIRD, "A transaction");
             return request.apply(qualify(caller, Operation.WRITE, id));
         } catch (FaultException e) {
             return CompletableFuture.failedFuture(e);

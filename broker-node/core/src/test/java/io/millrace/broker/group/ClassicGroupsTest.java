@@ -1,10 +1,7 @@
 package io.millrace.broker.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.millrace.broker.access.Caller;
-import io.millrace.broker.access.Operation;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.ShardCommand;
 import java.nio.ByteBuffer;
@@ -50,18 +47,6 @@ final class ClassicGroupsTest {
             broker.execute(new ShardCommand.SetOwners(id, List.of(), List.of()));
 
             assertThat(broker.open("shared").members().generation()).isEqualTo(9);
-        }
-    }
-
-    @Test
-    void namesThatTheLastReleaseRefusesNeedTheNewFormats(@TempDir Path directory) {
-        try (OneShard broker = new OneShard(directory)) {
-            ClassicGroups groups = broker.groups.classic();
-            groups.check(Caller.BROKER, Operation.READ, "g".repeat(249));
-            for (String name : List.of("", "g".repeat(250))) {
-                assertThatThrownBy(() -> groups.check(Caller.BROKER, Operation.READ, name))
-                        .hasMessageContaining("millrace cluster finalize");
-            }
         }
     }
 }

@@ -3,7 +3,6 @@ package io.millrace.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.millrace.broker.metadata.image.Formats;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,10 +20,8 @@ class GroupSettingTest {
         "share.assignment.interval.ms, 0",
         "consumer.assignment.interval.ms, 15000"
     })
-    void aValueIsAcceptedOnceAllBrokersApplyIt(String key, String value) {
-        assertThat(GroupSetting.normalize(key, value, Formats.FOURTH)).isEqualTo(value);
-        assertThatThrownBy(() -> GroupSetting.normalize(key, value, Formats.THIRD))
-                .hasMessageContaining("finalize");
+    void aValidValueIsAccepted(String key, String value) {
+        assertThat(GroupSetting.normalize(key, value)).isEqualTo(value);
     }
 
     @ParameterizedTest
@@ -38,8 +35,7 @@ class GroupSettingTest {
                 "none"
             })
     void anInvalidStartIsRefused(String value) {
-        assertThatThrownBy(() -> GroupSetting.normalize(RESET, value, Formats.NEWEST))
-                .hasMessageContaining("ISO 8601");
+        assertThatThrownBy(() -> GroupSetting.normalize(RESET, value)).hasMessageContaining("ISO 8601");
     }
 
     @ParameterizedTest

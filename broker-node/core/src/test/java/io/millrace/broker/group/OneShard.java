@@ -47,7 +47,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The groups of a broker without front-ends, in formats 1. It has one data shard with one partition. */
+/** The groups of a broker without front-ends. It has one data shard with one partition. */
 final class OneShard implements AutoCloseable {
     static final int SHARD = 1;
     static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
@@ -62,7 +62,7 @@ final class OneShard implements AutoCloseable {
     private final ShardLog log;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
 
-    @SuppressWarnings("NullAway") // formats 1 have no share groups
+    @SuppressWarnings("NullAway") // These tests use no share groups.
     OneShard(Path directory) {
         MemoryPartitionIndex index = new MemoryPartitionIndex();
         log = ShardLogs.open(

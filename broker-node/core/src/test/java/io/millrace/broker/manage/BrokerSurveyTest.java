@@ -24,21 +24,12 @@ class BrokerSurveyTest {
 
     @Test
     void anUnreachableBrokerIsReportedAsMissingWithoutACall() {
-        BrokerSurvey survey = survey(1, Formats.THIRD, broker -> broker != 2);
+        BrokerSurvey survey = survey(1, broker -> broker != 2);
 
         BrokerSurvey.Answers<Integer> answers = survey.run(OWN_ID);
 
         assertThat(answers.values()).containsExactly(1, 3);
         assertThat(answers.missing()).containsExactly(2);
-    }
-
-    @Test
-    void otherBrokersAreQueriedOnlyInAFinalizedCluster() {
-        assertThat(surveyOfBrokerTwo(Formats.SECOND).run(OWN_ID))
-                .isEqualTo(new BrokerSurvey.Answers<>(List.of(2), List.of(1, 3)));
-        assertThat(surveyOfBrokerTwo(Formats.SECOND).runInAnyFormats(OWN_ID).values())
-                .containsExactly(1, 2, 3);
-        assertThat(surveyOfBrokerTwo(Formats.THIRD).run(OWN_ID).values()).containsExactly(1, 2, 3);
     }
 
     @Test
@@ -49,17 +40,13 @@ class BrokerSurveyTest {
     }
 
     private static Duration callTimeout(Duration ofClient) {
-        BrokerSurvey survey = surveyOfBrokerTwo(Formats.THIRD).within(BrokerSurvey.withoutMargin(ofClient.toNanos()));
+        BrokerSurvey survey = survey(2, broker -> true).within(BrokerSurvey.withoutMargin(ofClient.toNanos()));
         return survey.run(to -> CompletableFuture.completedFuture(List.of(Duration.ofNanos(to.deadlineNanos()))))
                 .values()
                 .get(0);
     }
 
-    private static BrokerSurvey surveyOfBrokerTwo(int formats) {
-        return survey(2, formats, broker -> true);
-    }
-
-    private static BrokerSurvey survey(int self, int formats, IntPredicate isReachable) {
+    private static BrokerSurvey survey(int self, IntPredicate isReachable) {
         PeerTransport unused = new PeerTransport() {
             @Override
             public <Q, A> CompletableFuture<A> call(
@@ -67,11 +54,11 @@ class BrokerSurveyTest {
                 throw new AssertionError("The questions of this test make no calls");
             }
         };
-        return new BrokerSurvey(Router.inCluster(
-                self, new LeaderTable(), unused, isReachable, () -> withBrokers(formats, 1, 2, 3), () -> 0));
+        return new BrokerSurvey(
+                Router.inCluster(self, new LeaderTable(), unused, isReachable, () -> withBrokers(1, 2, 3), () -> 0));
     }
 
-    private static ClusterImage withBrokers(int formats, int... ids) {
+    private static ClusterImage withBrokers(int... ids) {
         TreeMap<Integer, BrokerEntry> brokers = new TreeMap<>();
         for (int id : ids) {
             brokers.put(id, new BrokerEntry(id, "", List.of(), 0, BrokerEntry.State.ACTIVE, List.of(), 0));
@@ -85,7 +72,7 @@ class BrokerSurveyTest {
                 empty.topics(),
                 empty.slots(),
                 0,
-                formats,
+                Formats.NEWEST,
                 empty.access(),
                 empty.namespaces(),
                 empty.layout(),

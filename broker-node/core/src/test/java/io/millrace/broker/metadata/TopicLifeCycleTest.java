@@ -33,8 +33,6 @@ import io.millrace.broker.metadata.topic.PartitionReconciler;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.name.Namespace;
-import io.millrace.broker.queue.admin.QueueAdmin;
-import io.millrace.broker.queue.admin.QueueDeclares;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
@@ -78,7 +76,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -104,7 +101,7 @@ final class TopicLifeCycleTest {
         private final ShardLog metadataLog = log("metadata", metadataIndex);
         private final ShardLog dataLog = log("data", dataIndex);
 
-        /** False: the shard's leader does not reconcile, like one of an earlier release. */
+        /** False: the shard's leader does not reconcile. */
         private volatile boolean leaderReconciles = true;
 
         private final LocalShards localShards = new LocalShards(this::reconciledShards);
@@ -165,6 +162,7 @@ final class TopicLifeCycleTest {
                                 List.of(
                                         new ShardEntry(0, ShardEntry.Kind.METADATA, List.of(1)),
                                         new ShardEntry(1, ShardEntry.Kind.DATA, List.of(1))));
+                metadata.brokers().raiseFormats(Formats.NEWEST);
             }
         }
 
@@ -328,36 +326,6 @@ final class TopicLifeCycleTest {
         return here ? Hook.crashAt(step, n) : Hook.NONE;
     }
 
-    /** A cluster whose upgrade is not finalised lacks the commands that do this in one step. */
-    @Test
-    void formats1CreateAndDeleteAQueueWithItsTopicInSteps() {
-        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            assertThat(life.metadata.image().formats()).isEqualTo(Formats.FIRST);
-            QueueAdmin admin = new QueueAdmin(
-                    life.metadata, life.topics.partitions(), life.topics.commands(), new Random(2), System::nanoTime);
-            QueueDeclares declares = new QueueDeclares(life.topics, admin, life.changes, life.calls);
-            Function<String, CompletableFuture<QueueAdmin.Named>> declare = topic -> declares.declare(
-                    Caller.BROKER,
-                    new Topics.Request(topic, 1, 0, Placement.RANGES, Map.of(), ""),
-                    "work",
-                    QueueEntry.Settings.DEFAULT,
-                    life.deadline());
-
-            QueueAdmin.Named queue = declare.apply("first").join();
-            assertThat(declare.apply("second"))
-                    .failsWithin(Duration.ofSeconds(30))
-                    .withThrowableThat()
-                    .withMessageContaining("A queue with this name already exists");
-            assertThat(life.metadata.image().topics().all()).containsExactly(queue.topic());
-            assertThat(queue.topic().features()).isEmpty();
-            assertThat(life.shard.partitions()).hasSize(1);
-
-            declares.drop(Caller.BROKER, queue, () -> 0, life.deadline()).join();
-            assertThat(life.metadata.image().topics().all()).isEmpty();
-            assertThat(life.shard.partitions()).isEmpty();
-        }
-    }
-
     private static List<Topics.Request> requests(int count, int partitions) {
         return IntStream.range(0, count)
                 .mapToObj(number -> new Topics.Request("t" + number, partitions, 1, Placement.MODULO, Map.of(), ""))
@@ -374,7 +342,6 @@ final class TopicLifeCycleTest {
     @Test
     void theTopicsOfOneRequestShareLogEntries() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.brokers().raiseFormats(Formats.THIRD);
             long deadline = System.nanoTime() + LONG_NANOS;
             int metadataEntries = life.metadataLogged.entries().size();
             int dataEntries = life.dataLogged.entries().size();
@@ -396,11 +363,9 @@ final class TopicLifeCycleTest {
         }
     }
 
-    @ParameterizedTest
-    @CsvSource({"1", "2"})
-    void eachTopicOfARequestHasItsOwnResultAndAllCountAgainstTheLimit(int formats) {
+    @Test
+    void eachTopicOfARequestHasItsOwnResultAndAllCountAgainstTheLimit() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.brokers().raiseFormats(formats);
             long deadline = System.nanoTime() + LONG_NANOS;
             life.topics.create(Caller.BROKER, requests(2, 1).get(1), false, deadline);
             for (boolean validateOnly : List.of(true, false)) {
@@ -449,9 +414,7 @@ final class TopicLifeCycleTest {
 
     @CutAtEachStep
     void theTopicsOfOneRequestAreFinishedOrNeverWere(String where, Step step, int n) {
-        try (Life first = new Life(Hook.NONE, Hook.NONE)) {
-            first.metadata.brokers().raiseFormats(Formats.SECOND);
-        }
+        new Life(Hook.NONE, Hook.NONE).close();
         try (Life cut = new Life(crash(where.equals("metadata"), step, n), crash(where.equals("data"), step, n))) {
             assertThat(codes(cut.topics.createAll(Caller.BROKER, requests(3, 2), false, cut.deadline())))
                     .doesNotContain("OK");
@@ -467,7 +430,6 @@ final class TopicLifeCycleTest {
     @Test
     void aLateConfirmationDoesNotCoverPartitionsThatWereAddedSince() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.brokers().raiseFormats(Formats.THIRD);
             Topic created = Objects.requireNonNull(life.create());
             TopicEntries entries = life.metadata.topics();
             life.setLeaderReconciles(false);
@@ -484,30 +446,8 @@ final class TopicLifeCycleTest {
     }
 
     @Test
-    void formats2CreateAddedPartitionsAlthoughALateConfirmationCoversThem() {
+    void aRequestTakesOverFromALeaderThatDoesNotReconcile() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.brokers().raiseFormats(Formats.SECOND);
-            Topic created = Objects.requireNonNull(
-                    life.topics.create(Caller.BROKER, requests(1, 2).get(0), false, System.nanoTime() + LONG_NANOS));
-            Runnable resume = pause(life.thread);
-            CompletableFuture<Topic> request = CompletableFuture.supplyAsync(
-                    () -> life.topics.addPartitions(Caller.BROKER, "t0", 7, false, System.nanoTime() + LONG_NANOS),
-                    life.calls);
-            await().until(() -> life.topic("t0").isGrowing());
-            life.metadata.topics().ready(List.of(created)).forEach(ItemResult::get);
-            assertThat(life.topic("t0").isPending()).isFalse();
-            resume.run();
-
-            assertThat(request.join().partitions()).hasSize(7);
-            assertThat(life.shard.partitions()).hasSize(7);
-        }
-    }
-
-    @ParameterizedTest
-    @CsvSource({"1", "2", "3"})
-    void aRequestTakesOverFromALeaderThatDoesNotReconcile(int formats) {
-        try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.brokers().raiseFormats(formats);
             life.setLeaderReconciles(false);
             assertThat(life.create()).isNotNull();
             assertThat(life.shard.partitions()).hasSize(5);
@@ -517,11 +457,9 @@ final class TopicLifeCycleTest {
         }
     }
 
-    @ParameterizedTest
-    @CsvSource({"2", "3"})
-    void aRetriedIntentSucceedsAlthoughTheReconcilerHasCompletedIt(int formats) {
+    @Test
+    void aRetriedIntentSucceedsAlthoughTheReconcilerHasCompletedIt() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.brokers().raiseFormats(formats);
             long deadline = System.nanoTime() + LONG_NANOS;
             life.losingAResponse().create(Caller.BROKER, requests(1, 2).get(0), false, deadline);
             life.losingAResponse().addPartitions(Caller.BROKER, "t0", 7, false, deadline);
@@ -593,7 +531,6 @@ final class TopicLifeCycleTest {
     @Test
     void declaredQueuesShareLogEntries() {
         try (Life life = new Life(Hook.NONE, Hook.NONE)) {
-            life.metadata.brokers().raiseFormats(Formats.THIRD);
             List<NewTopic> topics = IntStream.range(0, 2_000)
                     .mapToObj(number -> life.wanted("t" + number))
                     .toList();
@@ -627,7 +564,6 @@ final class TopicLifeCycleTest {
     @CutAtEachStep
     void addedPartitionsAreThereAfterTheNextStartOrNeverWere(String where, Step step, int n) {
         try (Life first = new Life(Hook.NONE, Hook.NONE)) {
-            first.metadata.brokers().raiseFormats(Formats.SECOND);
             first.topics.create(
                     Caller.BROKER,
                     new Topics.Request("flights", 2, 1, Placement.MODULO, Map.of(), ""),
@@ -649,9 +585,7 @@ final class TopicLifeCycleTest {
 
     @CutAtEachStep
     void aDeclaredQueueIsWholeAfterTheNextStartOrNeverWas(String where, Step step, int n) {
-        try (Life first = new Life(Hook.NONE, Hook.NONE)) {
-            first.metadata.brokers().raiseFormats(Formats.SECOND);
-        }
+        new Life(Hook.NONE, Hook.NONE).close();
         try (Life cut = new Life(crash(where.equals("metadata"), step, n), crash(where.equals("data"), step, n))) {
             cut.declare();
             assertThat(cut.isCut()).isTrue();
@@ -670,7 +604,6 @@ final class TopicLifeCycleTest {
     @CutAtEachStep
     void aDroppedQueueIsGoneAfterTheNextStartOrStays(String where, Step step, int n) {
         try (Life first = new Life(Hook.NONE, Hook.NONE)) {
-            first.metadata.brokers().raiseFormats(Formats.SECOND);
             first.declare();
             assertThat(first.shard.partitions()).hasSize(1);
         }
@@ -692,11 +625,10 @@ final class TopicLifeCycleTest {
 
     /** More rows than one entry drops: here of producers, of which one entry makes many. */
     @ParameterizedTest
-    @CsvSource({"false,1", "true,1", "false,3", "true,3"})
-    void aLargeTopicIsDroppedInPieces(boolean isCut, int formats) {
+    @CsvSource({"false", "true"})
+    void aLargeTopicIsDroppedInPieces(boolean isCut) {
         int producers = 2 * ShardCommand.DropPartitions.ROWS_AT_ONCE;
         try (Life first = new Life(Hook.NONE, Hook.NONE)) {
-            first.metadata.brokers().raiseFormats(formats);
             PartitionId id =
                     new PartitionId(Objects.requireNonNull(first.create()).id(), 0);
             List<CompletableFuture<Appended>> sent = new ArrayList<>();

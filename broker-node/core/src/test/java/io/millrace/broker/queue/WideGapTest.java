@@ -6,9 +6,7 @@ import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueLimits;
 import io.millrace.broker.queue.worker.Delivery;
 import io.millrace.replication.state.queue.QueueChange.Kind;
-import io.millrace.replication.state.queue.QueueChange.Range;
 import java.nio.file.Path;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -66,17 +64,5 @@ class WideGapTest {
                 assertThat(worker.credit(1).next().record().offset()).isEqualTo(offset);
             }
         }
-    }
-
-    @Test
-    void withoutRunsAWideGapIsWrittenInParts() {
-        WriteDraft draft = new WriteDraft(null);
-        draft.add(new Range(0, 1));
-        draft.add(new Range(2, 5 << 20));
-
-        assertThat(Objects.requireNonNull(draft.splitHoles()).holes)
-                .containsExactly(new Range(0, 1), new Range(2, (4 << 20) + 1));
-        assertThat(draft.splitHoles()).isNull();
-        assertThat(draft.holes).containsExactly(new Range((4 << 20) + 1, 5 << 20));
     }
 }

@@ -2,7 +2,6 @@ package io.millrace.broker.name;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
-import io.millrace.replication.state.row.GroupRow;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -34,11 +33,6 @@ public final class GroupName {
                 ErrorCode.INVALID_GROUP_NAME,
                 resource(group),
                 "A group name must have 1 to " + MAX_BYTES + " bytes in UTF-8 and no control characters.");
-    }
-
-    /** Whether a cluster with formats 1 or 2 can have a group of this name. Shards store it with its namespace. */
-    public static boolean fitsOldFormats(QualifiedName group) {
-        return !group.name().isEmpty() && bytes(group.key()) <= GroupRow.SHORT_NAME_BYTES;
     }
 
     private static int bytes(String text) {

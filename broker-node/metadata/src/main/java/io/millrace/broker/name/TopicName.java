@@ -76,11 +76,6 @@ public final class TopicName {
                                 + " bytes in UTF-8 and no control characters.");
     }
 
-    /** Whether a cluster with formats 1 can have a queue of this name. */
-    public static boolean isOldQueueName(String name) {
-        return isLegal(name);
-    }
-
     /** Returns a text with a hyphen in place of the characters that the name of a topic must not have. */
     public static String withLegalCharacters(String text) {
         return ILLEGAL.replaceFrom(text, '-');

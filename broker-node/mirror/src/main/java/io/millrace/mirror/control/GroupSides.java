@@ -82,8 +82,7 @@ record GroupSides(
     Map<String, String> validSettings(LinkPlan plan, String name) {
         Map<String, String> valid = new TreeMap<>();
         settings.values().getOrDefault(name, Map.of()).forEach((key, value) -> {
-            ItemResult<String> normal = ItemResult.attempt(
-                    () -> GroupSetting.normalize(key, value, plan.image().formats()));
+            ItemResult<String> normal = ItemResult.attempt(() -> GroupSetting.normalize(key, value));
             if (normal.fault() == null) {
                 valid.put(key, normal.get());
             }

@@ -3,7 +3,6 @@ package io.millrace.broker.queue.admin;
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.cluster.LeaderTable;
 import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.image.ShardEntry;
@@ -170,7 +169,7 @@ public final class DeadLetters {
         boolean lacksReplica = source != null
                 && leader != LeaderTable.UNKNOWN
                 && !source.replicas().contains(leader);
-        return (lacksReplica && image.formats() >= Formats.THIRD) ? isLedHere(from, number) : isLedHere(to, target);
+        return lacksReplica ? isLedHere(from, number) : isLedHere(to, target);
     }
 
     private boolean isLedHere(Topic topic, int partition) {

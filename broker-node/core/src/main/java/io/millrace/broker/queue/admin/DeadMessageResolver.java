@@ -9,7 +9,6 @@ import io.millrace.broker.access.Caller;
 import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.routing.Waiting;
 import io.millrace.broker.queue.admin.DeadLetterSources.Letter;
@@ -89,10 +88,6 @@ public final class DeadMessageResolver {
         if (request.getDryRun()) {
             return pass.get();
         }
-        Formats.require(
-                Formats.THIRD,
-                core.admin().partitions().image(),
-                isReturn(request) ? "Returning dead letters" : "Discarding dead letters");
         beginReturn(queue.queue());
         try {
             return change.getItems(pass, response -> audited(outcomes));

@@ -214,8 +214,7 @@ public final class MessageScan {
 
     /** Merges the messages that have a row with those that are only in the log. */
     private Step waiting(long from, ReadMemory memory) {
-        long first = new RowCounts(place, source.queue())
-                .firstWithoutRow(core.admin().partitions().image());
+        long first = new RowCounts(place, source.queue()).firstWithoutRow();
         FoundRecords read = source.next(Math.max(from, first), queue.policy().settings(), memory);
         NavigableMap<Long, QueueRecord> found = new TreeMap<>();
         read.forEachUnsettled((offset, terms, record) -> found.put(

@@ -6,7 +6,6 @@ import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.DeadLetterRoute;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
 import io.millrace.broker.metadata.image.QueuePolicy;
@@ -158,10 +157,6 @@ public record QueueAdmin(
     /** Checks the name and the settings for a new queue. */
     void checkNew(Caller caller, String name, String topicName, Settings settings) {
         throwIf(TopicName.queueFault(name));
-        if (!TopicName.isOldQueueName(name)) {
-            Formats.require(
-                    Formats.SECOND, metadata.image(), "A queue name with characters other than a-z A-Z 0-9 . _ -");
-        }
         throwIf(fault(name, settings));
         checkDeadLetters(caller, topicName, name, settings);
     }
@@ -298,15 +293,8 @@ public record QueueAdmin(
                     known.queue().resource(),
                     "lease_millis cannot be changed after the queue is created, because workers may hold leases of that duration.");
         }
-        Named after = new Named(
+        return new Named(
                 known.topic(), known.queue().withSettings(known.policy().altered(name, settings)));
-        if (known.policy().refusesSurplus()
-                && (after.policy().maxLength() != known.policy().maxLength()
-                        || after.policy().maxBytes() != known.policy().maxBytes())) {
-            // A leader of an earlier release would drop the messages beyond the new limit.
-            Formats.require(Formats.FOURTH, metadata.image(), "Changing the length of a queue with reject-publish");
-        }
-        return after;
     }
 
     /** Whether a change decides which messages are copied as dead letters, or where to. */
@@ -394,13 +382,10 @@ public record QueueAdmin(
     public void delete(Named known, DeadCount dead, long deadlineNanos) {
         requireNoDead(known, dead.get());
         if (needsDrain(known, dead)) {
-            QueueDrain drain = drain(known).begin(true);
-            drain.await(QueueDrain.WAIT, deadlineNanos);
-            if (drain.isStored()) {
-                return;
-            }
+            drain(known).begin(true).await(QueueDrain.WAIT, deadlineNanos);
+        } else {
+            discard(known, deadlineNanos);
         }
-        discard(known, deadlineNanos);
     }
 
     /** Whether a deletion forwards dead letters first. Force discards those of a queue that is draining already. */
@@ -411,7 +396,7 @@ public record QueueAdmin(
     }
 
     public QueueDrain drain(Named known) {
-        return new QueueDrain(metadata, partitions, commands, nanos, known.topic(), known.queue());
+        return new QueueDrain(metadata, commands, nanos, known.topic(), known.queue());
     }
 
     /** Deletes a queue together with its dead letters. Checks no rights. */
@@ -508,7 +493,7 @@ public record QueueAdmin(
         PartitionId id = new PartitionId(known.topic().id(), standing.partition());
         QueueMark mark = standing.mark();
         // A purged message may still be with a worker. Only a strict queue retries it.
-        long from = StrictQueues.areOn(known.topic()) && StrictQueues.keepLeasedInPurge(partitions.image())
+        long from = StrictQueues.areOn(known.topic())
                 ? mark.low()
                 : Math.max(mark.low(), Math.min(mark.orders().purgedTo(), standing.logEnd()));
         long end = Math.max(from, standing.logEnd()); // the queue may have passed trailing transaction markers

@@ -5,7 +5,6 @@ import io.millrace.broker.access.Change;
 import io.millrace.broker.access.Operation;
 import io.millrace.broker.access.Resource;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.QueueEntry.Settings;
 import io.millrace.broker.metadata.image.SchemasTopic;
@@ -15,7 +14,6 @@ import io.millrace.broker.metadata.topic.QueueDrain;
 import io.millrace.broker.metadata.topic.Topics;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
 import io.millrace.broker.queue.source.StrictQueues;
-import io.millrace.error.Effect;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
@@ -25,11 +23,11 @@ import java.util.concurrent.Executor;
 
 /**
  * Creates and deletes queues that have a topic of their own, each by one command. The queue can be used at once, and
- * the leader of its shard creates the partition: see {@link io.millrace.broker.metadata.topic.PartitionReconciler}. A cluster with
- * formats 1 needs several steps. Thread safe; only {@link #drop} blocks. A {@link FaultException} is thrown for a bad request, and
- * fails the future otherwise.
+ * the leader of its shard creates the partition: see {@link io.millrace.broker.metadata.topic.PartitionReconciler}.
+ * Thread safe; only {@link #drop} blocks. A {@link FaultException} is thrown for a bad request, and fails the future
+ * otherwise.
  *
- * @param calls runs the steps, which block
+ * @param calls runs the deletions of topics, which block
  */
 public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges changes, Executor calls) {
     /**
@@ -38,29 +36,17 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
      *
      * @param wanted has one partition
      */
-    public CompletableFuture<Named> declare(
-            Caller caller, Topics.Request wanted, String name, Settings settings, long deadlineNanos) {
+    public CompletableFuture<Named> declare(Caller caller, Topics.Request wanted, String name, Settings settings) {
         Change ofTopic = caller.change(Operation.CREATE, Resource.topic(wanted.name()));
         Change ofQueue = admin.creation(caller, name, wanted.name(), settings);
-        // A step of its own reports the topic.
-        return (isOneCommand() ? ofTopic.and(ofQueue) : ofQueue)
-                .start(() -> create(caller, wanted, name, settings, deadlineNanos));
+        return ofTopic.and(ofQueue).start(() -> create(caller, wanted, name, settings));
     }
 
-    private CompletableFuture<Named> create(
-            Caller caller, Topics.Request wanted, String name, Settings settings, long deadlineNanos) {
+    private CompletableFuture<Named> create(Caller caller, Topics.Request wanted, String name, Settings settings) {
         admin.checkNew(caller, name, wanted.name(), settings);
-        if (!isOneCommand()) {
-            return CompletableFuture.supplyAsync(
-                    () -> createInSteps(caller, wanted, name, settings, deadlineNanos), calls);
-        }
         NewTopic topic = topics.checked(caller, wanted).forQueue();
         QueueEntry queue = new QueueEntry(admin.newId(), name, QueueEntry.State.LIVE, true, settings);
         return changes.declare(topic, queue).thenApply(done -> declared(topic, queue));
-    }
-
-    private boolean isOneCommand() {
-        return topics.metadata().image().formats() >= Formats.SECOND;
     }
 
     private Named declared(NewTopic wanted, QueueEntry queue) {
@@ -72,26 +58,6 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
                     "The queue was created, but another client has already deleted it.");
         }
         return new Named(topic, queue);
-    }
-
-    private Named createInSteps(
-            Caller caller, Topics.Request topic, String name, Settings settings, long deadlineNanos) {
-        if (topics.metadata().image().queueTopic(caller.qualify(name)) != null) {
-            throw Faults.failed(
-                    ErrorCode.QUEUE_ALREADY_EXISTS,
-                    QueueEntry.resource(name),
-                    "A queue with this name already exists.");
-        }
-        topics.create(caller, topic, false, deadlineNanos);
-        try {
-            return admin.add(caller, name, topic.name(), true, settings, deadlineNanos);
-        } catch (FaultException e) {
-            // After an unknown outcome the queue may exist, and have messages.
-            if (e.fault().effect() == Effect.NOT_WRITTEN) {
-                topics.delete(Caller.BROKER.in(caller.namespace()), topic.name(), deadlineNanos);
-            }
-            throw e;
-        }
     }
 
     /**
@@ -126,7 +92,7 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
                 && topic.partitions().size() == 1;
         QueueDrain drain = admin.drain(known).begin(!mayLinger);
         drain.await(mayLinger ? QueueDrain.WAIT : QueueDrain.TOPIC_WAIT, deadlineNanos);
-        if (mayLinger && drain.isStored()) {
+        if (mayLinger) {
             return CompletableFuture.completedFuture(true);
         }
         if (!dead.isForced()) {
@@ -138,9 +104,7 @@ public record QueueDeclares(Topics topics, QueueAdmin admin, SharedChanges chang
     /** Deletes the only queue of a topic together with its dead letters and the topic. */
     public CompletableFuture<?> discard(Caller caller, Named known, long deadlineNanos) {
         Topic topic = known.topic();
-        return isOneCommand()
-                        && topic.state() == Topic.State.LIVE
-                        && topic.partitions().size() == 1
+        return topic.state() == Topic.State.LIVE && topic.partitions().size() == 1
                 ? changes.drop(topic.id(), known.queue().id())
                 : discardTopic(caller, topic, deadlineNanos);
     }

@@ -2,9 +2,7 @@ package io.millrace.broker.queue.admin;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.fetch.Fetches.StartPoint;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.queue.admin.QueueAdmin.Named;
-import io.millrace.broker.queue.source.StrictQueues;
 import io.millrace.replication.PartitionStatus;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.PartitionId;
@@ -82,14 +80,12 @@ public record QueueHistory(QueueAdmin admin) {
     private long purgeEach(
             Caller caller, String queue, int partition, StartPoint before, boolean dryRun, long deadlineNanos) {
         Named known = admin.changeable(caller, queue);
-        boolean keepsDelayed = known.policy().isIndexed()
-                && StrictQueues.keepLeasedInPurge(admin.partitions().image());
-        boolean writesRuns = admin.partitions().image().formats() >= Formats.FOURTH;
+        boolean keepsDelayed = known.policy().isIndexed();
         long purged = 0;
         for (int number : QueueAdmin.numbers(known, partition)) {
             Shard shard = admin.replica(known, number);
             PartitionId id = new PartitionId(known.topic().id(), number);
-            QueueChange.Purge purge = new QueueChange.Purge(offset(shard, id, before), keepsDelayed, writesRuns);
+            QueueChange.Purge purge = new QueueChange.Purge(offset(shard, id, before), keepsDelayed, true);
             if (dryRun) {
                 purged += waiting(shard, id, known.queue().id(), purge);
                 continue;

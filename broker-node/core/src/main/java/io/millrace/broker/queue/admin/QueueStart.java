@@ -1,7 +1,6 @@
 package io.millrace.broker.queue.admin;
 
 import com.google.common.collect.Maps;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.replication.state.queue.QueueChange;
@@ -18,9 +17,7 @@ record QueueStart(QueueAdmin admin, Topic topic, QueueEntry queue) {
                     topic, queue, Maps.transformValues(offsets, QueueChange.Attach::at), deadlineNanos);
         }
         // As in Kafka, a share group skips open transactions too. Other queues receive them when they commit.
-        boolean isAtLogEnd = !queue.atStart()
-                && queue.isOfShareGroup()
-                && admin.partitions().image().formats() >= Formats.FOURTH;
+        boolean isAtLogEnd = !queue.atStart() && queue.isOfShareGroup();
         admin.onShards(
                 topic,
                 queue,

@@ -1,7 +1,6 @@
 package io.millrace.broker.queue.admin;
 
 import com.google.common.collect.Lists;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.SelectedTopics;
 import io.millrace.broker.metadata.image.Topic;
@@ -72,13 +71,12 @@ public final class ShareRetention {
             return;
         }
         QueueReads rows = place.shard().queues();
-        boolean isCounted = partitions.image().formats() >= Formats.FOURTH;
         remove(
                 place,
                 queue,
                 logStart,
                 limit -> rows.dead(place.id(), queue, 0, limit),
-                offsets -> new QueueChange.Forget(offsets, isCounted));
+                offsets -> new QueueChange.Forget(offsets, true));
         remove(place, queue, logStart, limit -> rows.goingOn(place.id(), queue, 0, limit), ShareRetention::expiry);
     }
 

@@ -1,7 +1,6 @@
 package io.millrace.broker.queue.source;
 
 import com.google.common.primitives.Longs;
-import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.routing.Partitions.Place;
 import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.error.ErrorCode;
@@ -46,12 +45,11 @@ public record RowCounts(Place place, UUID queue) {
     }
 
     /** Returns the first offset at which a message without a row may be unfinished. */
-    public long firstWithoutRow(ClusterImage image) {
+    public long firstWithoutRow() {
         QueueMark mark = mark();
-        boolean keepsLeased = StrictQueues.areOn(place.topic()) && StrictQueues.keepLeasedInPurge(image);
         long from = Longs.max(
                 mark.low(),
-                keepsLeased ? 0 : mark.orders().purgedTo(),
+                StrictQueues.areOn(place.topic()) ? 0 : mark.orders().purgedTo(),
                 place.status().logStart());
         return place.shard().queues().firstUnsettled(place.id(), queue, from);
     }
@@ -61,10 +59,10 @@ public record RowCounts(Place place, UUID queue) {
     }
 
     /** Returns the time since the first unfinished message was appended; 0: there is none. */
-    public long oldestMillis(ClusterImage image) {
+    public long oldestMillis() {
         long first = place.shard().queues().goingOn(place.id(), queue, 0, 1).stream()
                 .mapToLong(QueueRecord::offset)
-                .reduce(firstWithoutRow(image), Math::min);
+                .reduce(firstWithoutRow(), Math::min);
         ExtentRow extent = first < logEnd() ? place.shard().queues().extent(place.id(), first) : null;
         return extent == null ? 0 : Math.max(0, place.shard().time().nowMillis() - extent.appendedMillisAt(first));
     }

@@ -1,7 +1,5 @@
 package io.millrace.broker.queue.source;
 
-import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.Topic;
 
 /**
@@ -12,11 +10,6 @@ import io.millrace.broker.metadata.image.Topic;
  */
 public final class StrictQueues {
     private StrictQueues() {}
-
-    /** Until an upgrade is finalised, such a message is discarded when it returns, as in other queues. */
-    public static boolean keepLeasedInPurge(ClusterImage image) {
-        return image.formats() >= Formats.THIRD;
-    }
 
     public static boolean areOn(Topic topic) {
         return topic.queueConfig().isStrict();

@@ -161,7 +161,7 @@ public final class QueueService extends QueueServiceGrpc.QueueServiceImplBase {
         }
         Topics.Request topic = new Topics.Request(
                 request.getTopic().isEmpty() ? name : request.getTopic(), 1, 0, Placement.RANGES, Map.of(), "");
-        return queues.declares().declare(caller, topic, name, settings, deadlines.ofCall());
+        return queues.declares().declare(caller, topic, name, settings);
     }
 
     @Override

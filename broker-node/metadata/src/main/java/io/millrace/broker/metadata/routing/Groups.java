@@ -2,8 +2,6 @@ package io.millrace.broker.metadata.routing;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
-import io.millrace.broker.metadata.image.ClusterImage;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
@@ -13,7 +11,6 @@ import io.millrace.protocol.Faults;
 import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.Group;
 import io.millrace.replication.state.ShardCommand;
-import io.millrace.replication.state.row.GroupRow;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +59,7 @@ public final class Groups {
      * @throws FaultException also GROUP_HAS_MEMBERS, GROUP_NOT_READY
      */
     public UUID withoutMembers(QualifiedName name, long deadlineNanos) {
-        checkNativeName(name, partitions.image());
+        checkNativeName(name);
         FoundGroup found = commands.findGroup(name, deadlineNanos);
         if (found != null && found.hasMembers()) {
             throw Faults.failed(
@@ -90,35 +87,27 @@ public final class Groups {
     }
 
     /**
-     * Checks that a group can have a name in the cluster's formats.
+     * Checks that a group can have a name.
      *
      * @throws FaultException INVALID_GROUP_NAME
      */
-    public static void checkName(QualifiedName name, ClusterImage image) {
+    public static void checkName(QualifiedName name) {
         Fault fault = GroupName.fault(name);
         if (fault != null) {
             throw fault.asException();
         }
-        if (image.formats() < Formats.THIRD && !GroupName.fitsOldFormats(name)) {
-            throw Faults.failed(
-                    ErrorCode.INVALID_GROUP_NAME,
-                    GroupName.resource(name),
-                    "Until the upgrade is finalized, a group name must be 1 to " + GroupRow.SHORT_NAME_BYTES
-                            + " bytes, including its namespace. Once all brokers run this release, run:"
-                            + " millrace cluster finalize");
-        }
     }
 
     /** As {@link #checkName}, for Millrace's own protocol, in which an empty name is a missing one. */
-    public static void checkNativeName(QualifiedName name, ClusterImage image) {
+    public static void checkNativeName(QualifiedName name) {
         if (name.name().isEmpty()) {
             throw GroupName.invalid(name).asException();
         }
-        checkName(name, image);
+        checkName(name);
     }
 
     private @Nullable UUID find(QualifiedName name, long deadlineNanos) {
-        checkNativeName(name, partitions.image());
+        checkNativeName(name);
         UUID known = ids.getIfPresent(name);
         if (known != null) {
             return known;

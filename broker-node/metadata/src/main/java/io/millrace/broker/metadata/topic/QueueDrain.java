@@ -4,7 +4,6 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.DeadLetterRoute;
-import io.millrace.broker.metadata.image.Formats;
 import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.replica.MetadataShard;
@@ -15,10 +14,8 @@ import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.protocol.Faults;
-import io.millrace.replication.shard.Shard;
 import io.millrace.replication.state.ShardCommand.OnQueue;
 import io.millrace.replication.state.queue.QueueChange;
-import io.millrace.replication.state.queue.QueueMark;
 import io.millrace.replication.state.queue.QueueResult;
 import io.millrace.time.Backoff;
 import java.time.Duration;
@@ -35,8 +32,7 @@ import org.slf4j.LoggerFactory;
  * deliveries, while its dead letters are still copied. Each shard removes the queue's state only if it has no dead letter
  * at that place in its log, so no race or crash loses one. The leader of the metadata completes what a request leaves.
  *
- * <p>Before formats 4 nothing is stored: the drain only waits for the letters that this broker's replicas show, and the
- * caller then deletes the queue. Used by one thread at a time; methods block unless they return a future.
+ * <p>Used by one thread at a time; methods block unless they return a future.
  */
 public final class QueueDrain {
     /** How long a request waits if the drain can continue without it. */
@@ -48,15 +44,10 @@ public final class QueueDrain {
     private static final Logger LOG = LoggerFactory.getLogger(QueueDrain.class);
     private static final Backoff BACKOFF = Backoff.of(Duration.ofMillis(20), Duration.ofMillis(500));
 
-    /** Before formats 4, a follower gets this time to apply the latest rejects. */
-    private static final long FOLLOWER_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
     private final MetadataShard metadata;
-    private final Partitions partitions;
     private final ShardCommands commands;
     private final LongSupplier nanos;
     private final Topic topic;
-    private final boolean isStored;
     private final long beginNanos;
     private QueueEntry queue;
     private long pauseNanos;
@@ -65,21 +56,13 @@ public final class QueueDrain {
     private @Nullable Fault obstacle;
 
     public QueueDrain(
-            MetadataShard metadata,
-            Partitions partitions,
-            ShardCommands commands,
-            LongSupplier nanos,
-            Topic topic,
-            QueueEntry queue) {
+            MetadataShard metadata, ShardCommands commands, LongSupplier nanos, Topic topic, QueueEntry queue) {
         this.metadata = metadata;
-        this.partitions = partitions;
         this.commands = commands;
         this.nanos = nanos;
         this.topic = topic;
         this.queue = queue;
-        this.isStored = metadata.image().formats() >= Formats.FOURTH;
         this.beginNanos = nanos.getAsLong();
-        this.pauseNanos = isStored || metadata.image().isStandalone() ? 0 : FOLLOWER_PAUSE_NANOS;
     }
 
     /** Whether a queue may have dead letters to forward. It has none for a dead-letter topic that was deleted. */
@@ -91,17 +74,10 @@ public final class QueueDrain {
                 && ((target != null && target.state() == Topic.State.LIVE) || DeadLetterRoute.of(topic, queue) != null);
     }
 
-    /** Whether the drain deletes the queue. Otherwise the caller does that after its wait. */
-    public boolean isStored() {
-        return isStored;
-    }
-
     /** @param keepsTopic false: the topic is deleted when the queue has drained */
     @CanIgnoreReturnValue
     public QueueDrain begin(boolean keepsTopic) {
-        if (isStored) {
-            metadata.topics().drainQueue(topic.id(), queue.id(), keepsTopic);
-        }
+        metadata.topics().drainQueue(topic.id(), queue.id(), keepsTopic);
         return this;
     }
 
@@ -137,11 +113,9 @@ public final class QueueDrain {
         }
         if (obstacle != null && nanos.getAsLong() - endNanos >= 0) {
             LOG.warn(
-                    "Queue {} is being deleted, and {}. {}",
+                    "Queue {} is being deleted, and keeps its dead letters as queue {}. {}",
                     topic.namespace().qualify(queue.sourceName()),
-                    isStored
-                            ? "keeps its dead letters as queue " + queue.name()
-                            : "discards its dead letters, because the upgrade is not finalized",
+                    queue.name(),
                     obstacle.message());
             return false;
         }
@@ -150,7 +124,7 @@ public final class QueueDrain {
 
     /** Fails if a wait has left the queue, whose topic therefore has to stay. */
     public void requireDrained() {
-        if (isStored && obstacle != null) {
+        if (obstacle != null) {
             throw Faults.failed(
                     obstacle.code(),
                     topic.resource(),
@@ -168,9 +142,6 @@ public final class QueueDrain {
             return 0;
         }
         queue = entry;
-        if (!isStored) {
-            return countHere(now);
-        }
         if (now.isGrowing() || !entry.isDeleted()) {
             throw Faults.failed(
                     ErrorCode.TOPIC_NOT_READY, topic.resource(), "Another change of the topic is in progress.");
@@ -191,15 +162,5 @@ public final class QueueDrain {
             left += result instanceof QueueResult.DeadLeft dead ? dead.records() : 0;
         }
         return left;
-    }
-
-    private long countHere(Topic now) {
-        long dead = 0;
-        for (int number = 0; number < now.partitions().size(); number++) {
-            Shard replica = partitions.replica(Partitions.shardOf(now, number));
-            QueueMark mark = replica == null ? null : replica.queues().mark(Partitions.idOf(now, number), queue.id());
-            dead += mark == null ? 0 : mark.counts().dead();
-        }
-        return dead;
     }
 }

@@ -386,8 +386,8 @@ public record Topics(
         return topic.queues().values().stream()
                 .filter(queue -> QueueDrain.isNeeded(metadata.image(), topic, queue))
                 .map(queue -> {
-                    QueueDrain drain = new QueueDrain(metadata, partitions, commands, nanos, topic, queue);
-                    return drain.isStored() && queue.isActive()
+                    QueueDrain drain = new QueueDrain(metadata, commands, nanos, topic, queue);
+                    return queue.isActive()
                             ? change(caller, Operation.DELETE, topic.name(), "queue " + queue.name())
                                     .get(() -> drain.begin(true))
                             : drain.begin(true);

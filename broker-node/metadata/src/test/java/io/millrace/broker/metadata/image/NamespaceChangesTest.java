@@ -13,7 +13,6 @@ import io.millrace.broker.metadata.exchange.ExchangeEntry;
 import io.millrace.broker.metadata.image.ClusterImage.NewTopic;
 import io.millrace.broker.metadata.image.ClusterImage.Outcome;
 import io.millrace.broker.metadata.replica.MetadataRows;
-import io.millrace.broker.name.GroupName;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.error.ErrorCode;
@@ -122,8 +121,6 @@ final class NamespaceChangesTest {
         assertThat(Namespace.DEFAULT.qualify("a/b").key()).isEqualTo("a/b");
         assertThat(ACME.qualify("a/b").key()).isEqualTo("acme\0a/b");
         assertThat(QualifiedName.ofKey("acme\0a/b")).isEqualTo(ACME.qualify("a/b"));
-        assertThat(GroupName.fitsOldFormats(ACME.qualify("g".repeat(244)))).isTrue();
-        assertThat(GroupName.fitsOldFormats(ACME.qualify("g".repeat(245)))).isFalse();
     }
 
     @Test
