@@ -278,9 +278,8 @@ data-directory: /var/lib/millrace
 
 # Port for Kafka clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured
 # standalone broker listens on port 9092 of the loopback address, and other brokers do not listen. auto also
-# disables the listener if port 9092 is in use, if listen.port is 0, or if an upgrade from formats 2 is not
-# finalized yet. if-free is like 9092, but disables the listener if that port is in use. In a cluster, set
-# this port on all brokers or on none.
+# disables the listener if port 9092 is in use, or if listen.port is 0. if-free is like 9092, but disables the
+# listener if that port is in use. In a cluster, set this port on all brokers or on none.
 #kafka.port: auto
 
 # Address that the Kafka port listens on. If empty, listen.host is used. Ignored if kafka.port is auto.
@@ -349,9 +348,6 @@ data-directory: /var/lib/millrace
 # Heartbeat interval that the broker proposes to AMQP clients, rounded up to whole seconds. The client chooses
 # the final value. 0s proposes to disable heartbeats.
 #amqp.heartbeat: 60s
-
-# Deprecated; has no effect. To speed up a consumer, raise its prefetch count.
-#amqp.ack-window: 1
 
 # How long an AMQP client may keep a message without acknowledging it. After this time the broker closes the
 # channel and requeues its messages. 0s means no limit.

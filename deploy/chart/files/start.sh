@@ -8,19 +8,12 @@ id=$((ordinal + 1))
 replicas=$(<"${0%/*}/replicas")
 settings=("cluster.broker-id=$id")
 
-# Succeeds if the image is of an earlier release, which would reject the setting.
-lacks() {
-    local example
-    example="$(dirname "$(readlink -f "$(command -v millrace)")")/conf/millrace.yaml"
-    [ -f "$example" ] && ! grep -q "^#$1:" "$example"
-}
-
 # A seed that has lost its volume must find the later brokers, or it would form a second cluster.
 contacts=""
 for ((other = SEEDS; other < replicas; other++)); do
     contacts+="${contacts:+,}$STATEFUL_SET-$other.$BROKER_DOMAIN:7072"
 done
-lacks cluster.contacts || settings+=("cluster.contacts=$contacts")
+settings+=("cluster.contacts=$contacts")
 
 if [ -n "${CERTIFICATES:-}" ]; then
     # The Secret of a new broker can arrive after its pod. The startup probe limits the wait.
@@ -47,11 +40,7 @@ fi
 [ -z "${RACK_FILE:-}" ] || settings+=("cluster.rack=$(<"$RACK_FILE")")
 
 for argument in "$@"; do
-    case "$argument" in
-        --set) ;;
-        kafka.port=* | amqp.port=* | amqp.management-port=*) lacks "${argument%%=*}" || settings+=("$argument") ;;
-        *) settings+=("$argument") ;;
-    esac
+    [ "$argument" = --set ] || settings+=("$argument")
 done
 
 # One outside address for all brokers cannot work, so this is the exception to the precedence of the arguments.

@@ -19,7 +19,7 @@ import java.util.Collection;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Controls which shards store which partitions. Thread safe. All calls are idempotent, require format version 3, and
+ * Controls which shards store which partitions. Thread safe. All calls are idempotent, and
  * throw a {@link MillraceException} on failure.
  */
 public final class Balancing {

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Manages the links that copy topics and group offsets from Kafka or from another Millrace cluster. Thread safe. All calls
  * block, and throw a {@link MillraceException} on failure. {@link #list} and {@code describe} require the {@code monitor}
- * permission on the cluster; the others require an administrator and format version 3. Topics are given by their names in
+ * permission on the cluster; the others require an administrator. Topics are given by their names in
  * this cluster.
  */
 public final class Mirrors {

@@ -16,7 +16,7 @@ import java.util.Set;
 
 /**
  * Limits what namespaces and users consume, in the whole cluster and over all protocols. Thread safe. All calls are
- * idempotent, and throw a {@link MillraceException} on failure. Changes require an administrator and format version 3.
+ * idempotent, and throw a {@link MillraceException} on failure. Changes require an administrator.
  */
 public final class Quotas {
     /** The name whose limits apply separately to each namespace or user without its own. */

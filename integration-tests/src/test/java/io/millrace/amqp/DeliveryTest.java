@@ -21,7 +21,7 @@ final class DeliveryTest extends DeliveryCases {
 
     @BeforeAll
     static void start(@TempDir Path directory) {
-        broker = AmqpBroker.start(directory, "amqp.ack-window=100"); // which has no effect
+        broker = AmqpBroker.start(directory);
     }
 
     @AfterAll

@@ -14,7 +14,6 @@ import io.millrace.broker.metadata.image.BrokerEntry;
 import io.millrace.broker.metadata.replica.MetadataShard;
 import io.millrace.error.ErrorCode;
 import io.millrace.error.FaultException;
-import io.millrace.replication.RaftVoter;
 import io.millrace.testing.FreePorts;
 import io.millrace.testing.FullStage;
 import io.millrace.v1.TopicDescription;
@@ -62,16 +61,6 @@ final class NewAddressTest {
             }
 
             assertThat(read(cluster, 1, topic)).containsExactly("without 3", "without 2", "without 1");
-            await("the addresses that earlier releases read").atMost(LONG).untilAsserted(() -> {
-                var shards = cluster.broker(1).broker.shards();
-                for (int shard : shards.ids()) {
-                    assertThat(shards.raft().replicas(shard).voters())
-                            .extracting(RaftVoter::raftPort)
-                            .containsExactlyInAnyOrderElementsOf(cluster.ids().stream()
-                                    .map(id -> cluster.ports(id).get(1))
-                                    .toList());
-                }
-            });
         }
     }
 

@@ -104,7 +104,6 @@ final class WorkerOptionsTest {
             sendOnly(WorkRequest.newBuilder()
                     .setSettle(WorkRequest.Settle.newBuilder()
                             .setId(7)
-                            .setWantsReceipt(true)
                             .addSettlements(MessageSettlement.newBuilder()
                                     .setSettleAs(SettleAs.ACK)
                                     .setPartition(partition)
@@ -258,7 +257,7 @@ final class WorkerOptionsTest {
 
     @Test
     void nothingIsLeasedAheadOfTheCredit() {
-        try (Stream worker = new Stream(hello().setLeaseAhead(true))) {
+        try (Stream worker = new Stream(hello())) {
             for (int offset = 0; offset < 3; offset++) {
                 assertThat(worker.take().getOffset()).isEqualTo(offset);
             }

@@ -30,7 +30,7 @@ public abstract class ListingCommand extends ClientCommand {
             throw new CliException(
                     ExitCode.UNAVAILABLE,
                     "the list is incomplete, because the brokers " + missingBrokers
-                            + " did not respond, or the upgrade of the cluster is not finalized; see 'millrace cluster status'");
+                            + " did not respond; see 'millrace cluster status'");
         }
         return ExitCode.OK;
     }

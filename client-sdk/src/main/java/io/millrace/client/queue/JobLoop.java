@@ -317,7 +317,7 @@ public final class JobLoop {
             case DELIVERIES -> deliveries(line, message.getDeliveries());
             case SETTLED -> settled(line, message.getSettled());
             case PONG -> line.heard(message.getPong().getNumber());
-            case DRAINED, RECEIPT, RENEWED, RESERVE, PULLED, AVAILABLE, MESSAGE_NOT_SET -> {}
+            case DRAINED, RENEWED, RESERVE, PULLED, AVAILABLE, MESSAGE_NOT_SET -> {}
         }
     }
 

@@ -61,7 +61,7 @@ final class ChartIT {
                 "-f released.yaml --set outside.enabled=true,rackFromNode=true",
                 OPEN + "--set kafka.enabled=false,amqp.enabled=false,networkPolicy.enabled=false,outside.enabled=true",
                 OPEN + "--set replicas=1,seeds=1,console.ingress.enabled=true,console.ingress.host=example.org",
-                OPEN + "--set-string replicas=4,kafka.enabled=true,tolerations=,podAnnotations=,kafka.outside=",
+                OPEN + "--set-string replicas=4,tolerations=,podAnnotations=,kafka.outside=",
                 "--set tls.secretPrefix=own,tls.clients.secret=public,serviceMonitor.enabled=true,replicas=17",
                 SECURED + values("{security: , resources: , guard: , settings: , amqp: , heap: , probes: {startup: }}"),
                 values(manual.block("Use cert-manager", 1)),
@@ -171,6 +171,7 @@ final class ChartIT {
             seeds=2                                        | seeds must be 1, 3 or 5
             replicas=1                                     | Also set seeds=1
             replicas=many                                  | /replicas
+            heap= --set-string kafka.enabled=false         | /kafka/enabled
             heap=4g                                        | A heap of 4g needs at least 4512Mi
             heap=2GiB                                      | memory is 2048Mi
             heap=1500m,resources.limits.memory=1.5G        | memory is 1430Mi

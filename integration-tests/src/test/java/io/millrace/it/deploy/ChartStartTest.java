@@ -20,7 +20,7 @@ final class ChartStartTest {
     ChartStartTest(@TempDir Path directory) {
         shell = Lab.host(directory);
         shell.write("millrace", "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
-        shell.run("chmod +x millrace; cp -r \"$CHECKOUT\"/deploy/{conf,chart/files/start.sh} .; echo 3 >replicas");
+        shell.run("chmod +x millrace; cp \"$CHECKOUT\"/deploy/chart/files/start.sh .; echo 3 >replicas");
         shell.define("export PATH=\"$WORK:$PATH\" POD_NAME=m-1 STATEFUL_SET=m BROKER_DOMAIN=brokers SEEDS=1");
     }
 
@@ -36,15 +36,6 @@ final class ChartStartTest {
                         "cluster.broker-id=1",
                         "cluster.contacts=m-1.brokers:7072,m-2.brokers:7072",
                         "amqp.product=two words");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"8d24c89, 1", "c6585493, 3", "3ca53bee, 4"})
-    void earlierImageGetsOnlyItsOwnSettings(String release, int known) {
-        shell.run("git -C \"$CHECKOUT\" show " + release + ":deploy/conf/millrace.yaml >conf/millrace.yaml");
-        assertThat(settings("bash ./start.sh --set kafka.port=1 --set amqp.port=2 --set amqp.management-port=3"))
-                .isEqualTo(List.of("cluster.broker-id=2", "kafka.port=1", "amqp.port=2", "amqp.management-port=3")
-                        .subList(0, known));
     }
 
     @ParameterizedTest

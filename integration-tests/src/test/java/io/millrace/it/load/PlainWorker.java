@@ -32,7 +32,6 @@ public final class PlainWorker implements AutoCloseable {
     private final String name;
     private final String queue;
     private final JobLedger ledger;
-    private final boolean leasesAhead;
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
     private final List<Link> links = new ArrayList<>();
     private boolean isClosed;
@@ -43,19 +42,15 @@ public final class PlainWorker implements AutoCloseable {
                 queue,
                 brokers,
                 ledger,
-                false,
                 broker -> ManagedChannelBuilder.forTarget(broker).usePlaintext().build());
     }
 
-    /** @param leasesAhead see {@code Hello.lease_ahead} */
     public PlainWorker(
             String name,
             String queue,
             List<String> brokers,
             JobLedger ledger,
-            boolean leasesAhead,
             Function<String, ManagedChannel> connect) {
-        this.leasesAhead = leasesAhead;
         this.name = name;
         this.queue = queue;
         this.ledger = ledger;
@@ -117,7 +112,6 @@ public final class PlainWorker implements AutoCloseable {
             requests.onNext(WorkRequest.newBuilder()
                     .setHello(WorkRequest.Hello.newBuilder()
                             .setQueue(queue)
-                            .setLeaseAhead(leasesAhead)
                             .setSessionId(ByteString.copyFrom(new byte[16])
                                     .substring(8)
                                     .concat(id())))

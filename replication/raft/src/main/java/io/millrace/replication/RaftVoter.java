@@ -6,7 +6,8 @@ package io.millrace.replication;
  *
  * @param incarnation of its first replica of a shard: that of the broker's data directory; each later replica has its
  *     own number
- * @param host with {@code raftPort}, the address in the replicated configuration. Only earlier releases connect to it
+ * @param host with {@code raftPort}, the address in the replicated configuration. It may be outdated, because
+ *     brokers connect to the address in the metadata
  */
 public record RaftVoter(int brokerId, int incarnation, String host, int raftPort) {
     /** Returns the Raft peer id: {@code b<broker>-<incarnation>}. */

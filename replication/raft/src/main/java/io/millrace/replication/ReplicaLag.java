@@ -10,7 +10,7 @@ public record ReplicaLag(long millis, State state) {
     public static final ReplicaLag NONE = new ReplicaLag(0, State.IN_SYNC);
 
     public enum State {
-        /** The leader runs an earlier release, which does not measure the lag. */
+        /** No leader has measured the lag. */
         UNKNOWN,
         /** The leader was elected a moment ago, and the replica has not caught up with it yet. */
         UNCONFIRMED,

@@ -18,7 +18,7 @@ public interface ChannelHost extends WorkerHost {
     /** Deletes an auto-delete queue that has no consumers. Completes on any thread, and does not fail. */
     CompletableFuture<?> deleteIfUnused(AmqpQueue queue);
 
-    /** Counts the ready messages, for a leader that does not report them with a pull. Completes on any thread. */
+    /** Counts the ready messages, if a stream has ended before it reported them. Completes on any thread. */
     CompletableFuture<Long> count(AmqpQueue queue);
 
     // ---- memory

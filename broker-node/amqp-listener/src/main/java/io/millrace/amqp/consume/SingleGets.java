@@ -16,9 +16,6 @@ import org.jspecify.annotations.Nullable;
  * event loop.
  */
 final class SingleGets {
-    /** Limits the pulls of one get, since an older leader's count includes messages that it cannot deliver yet. */
-    private static final int MAX_EMPTY_PULLS = 30;
-
     private final ChannelHost host;
     private final HeldMessages messages;
 
@@ -75,7 +72,6 @@ final class SingleGets {
         private boolean isPulling;
         private boolean isCounting;
         private boolean isUsed;
-        private int emptyPulls;
 
         Reader(AmqpQueue queue) {
             this.worker = new QueueWorker(
@@ -85,7 +81,6 @@ final class SingleGets {
         void begin(Get get) {
             current = get;
             isUsed = true;
-            emptyPulls = 0;
             pull();
         }
 
@@ -135,14 +130,10 @@ final class SingleGets {
             }
         }
 
-        /** A leader of an earlier release does not count, and its pull can end before it has read a message. */
+        /** The stream has ended between the message and the number of the remaining ones. */
         private void counted(long ready) {
             isCounting = false;
-            if (found == null && ready > 0 && ++emptyPulls < MAX_EMPTY_PULLS) {
-                pull();
-            } else {
-                answer(ready);
-            }
+            answer(ready);
         }
 
         private void answer(long ready) {

@@ -68,7 +68,7 @@ record QueueEndpoints(Messaging messaging, Policies policies, ClientEndpoints cl
                 messaging.statistics(caller, List.of(request.name())).get(request.name());
         Map<String, @Nullable Object> json = json(caller.namespace(), messaging.queue(caller, request.name()));
         if (statistics == null) { // an autoscaler would read missing counts as an empty queue
-            return ApiResponse.error(503, "The queue's leader is unavailable, or runs an earlier release. Try again.");
+            return ApiResponse.error(503, "The queue's leader is unavailable. Try again.");
         }
         json.put("consumer_details", statistics.consumers() == 0 ? List.of() : clients.consumersOfQueue(request));
         return request.view().one(StatusFormat.withStatistics(json, statistics));

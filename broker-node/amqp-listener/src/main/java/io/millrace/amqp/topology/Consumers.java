@@ -9,8 +9,8 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Counts the consumers of each queue at this broker. It also keeps them from a queue with an exclusive one while the
- * leader cannot: during a leader change, or if it runs an earlier release. Thread safe.
+ * Counts the consumers of each queue at this broker. It also keeps them from a queue with an exclusive one during a
+ * leader change, when no leader can. Thread safe.
  */
 final class Consumers {
     private final Map<UUID, Count> counts = new ConcurrentHashMap<>();

@@ -249,14 +249,12 @@ final class ChannelDeliveriesTest {
     }
 
     @Test
-    void aGetAsksAnOlderLeaderForTheCountBeforeItAnswers() {
+    void aGetRequestsTheCountIfItsStreamEndsAfterTheMessage() {
         var unused = channel.get(QUEUE, true);
         host.stream().joined();
-        host.stream().pulled(-1);
-        expect("poll at 1", "pull 1", "pull 1");
         deliver(host.stream(), 0, 1);
-        host.stream().pulled(-1);
-        expect("got 0, 42 ready");
+        host.stream().end(BROKEN);
+        expect("poll at 1", "pull 1", "left", "got 0, 42 ready");
     }
 
     @Test

@@ -74,7 +74,6 @@ public final class ActiveMember implements AutoCloseable {
     private final CatchUp catchUp;
     private final LeaderBalance balance;
     private final LeaderSearch search;
-    private final RaftAddressUpdate raftAddresses;
     private final LeaderReports reports = new LeaderReports();
     private final LeaderWatch watch;
     private final ClusterInspector inspector;
@@ -122,7 +121,6 @@ public final class ActiveMember implements AutoCloseable {
                 membership.leaders(), membership.peers(), view, self, this::leadsMetadata, this::replicaImage);
         this.catchUp = new CatchUp(own, self);
         this.balance = new LeaderBalance(self, own, transfers, leaderRacks, view::image, this::status, nanos);
-        this.raftAddresses = new RaftAddressUpdate(membership, own, router);
         this.search = new LeaderSearch(
                 self,
                 new AddressSearch(membership.member(), membership.book(), membership.peers(), executor, router.clock()),
@@ -310,7 +308,7 @@ public final class ActiveMember implements AutoCloseable {
     private void publishAddress() {
         Registration started = registration;
         if (started != null && started.isAccepted()) {
-            started.renew().ifPresentOrElse(this::refuse, raftAddresses::look);
+            started.renew().ifPresent(this::refuse);
         }
     }
 

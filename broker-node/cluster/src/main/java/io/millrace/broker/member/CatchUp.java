@@ -43,7 +43,7 @@ final class CatchUp {
         return targets.isReached(replica.shard(), replica.appliedIndex(), leader.appliedIndex())
                 && leader.voter(self, replica.incarnation())
                         .map(voter -> voter.lag().state())
-                        .filter(state -> state == ReplicaLag.State.IN_SYNC || state == ReplicaLag.State.UNKNOWN)
+                        .filter(state -> state == ReplicaLag.State.IN_SYNC)
                         .isPresent();
     }
 }

@@ -47,9 +47,6 @@ record ClusterInspector(
         implements ClusterHealth {
     static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-    /** A leader of an earlier release does not measure the lag. Its followers may be this many entries behind. */
-    private static final long UNMEASURED_LAG_ENTRIES = 2_000;
-
     @Override
     public View look() {
         ClusterImage seen = image.get();
@@ -154,7 +151,7 @@ record ClusterInspector(
                         ProblemCode.DISK_SLOW,
                         broker,
                         "The disk of broker " + broker + " is slow: writes have waited for it for "
-                                + status.diskStallMillis().orElse(0) / 1_000 + " s."));
+                                + status.diskStallMillis() / 1_000 + " s."));
             }
         }
         problems.addAll(MissingListeners.problems(image.brokers().values()));
@@ -242,17 +239,12 @@ record ClusterInspector(
             return Optional.of("has not joined the shard's replica set yet.");
         }
         String behind = "has not caught up with its leader, broker " + leader.leader();
-        long entries = leader.appliedIndex() - state.appliedIndex();
         return switch (lag.state()) {
-            case IN_SYNC, UNCONFIRMED -> Optional.empty();
+            case IN_SYNC, UNCONFIRMED, UNKNOWN -> Optional.empty();
             case DISCONNECTED -> Optional.of(behind + ", since their Raft connection failed.");
             case LAGGING ->
                 Optional.of(behind + ", for " + lag.millis() / 1_000
                         + " s. Check its disk, and that the leader can reach its Raft and payload ports.");
-            case UNKNOWN ->
-                entries > UNMEASURED_LAG_ENTRIES
-                        ? Optional.of("is " + entries + " entries behind its leader.")
-                        : Optional.empty();
         };
     }
 }

@@ -79,7 +79,7 @@ public final class DiskStalls {
 
     /** Returns whether a broker reports that its disk is slow, or was a moment ago. */
     static boolean isSlow(BrokerStatus status) {
-        return status.diskStallMillis().orElse(0) >= SLOW_MILLIS;
+        return status.diskStallMillis() >= SLOW_MILLIS;
     }
 
     /** Adds a sample, which has all the work that waits for the disk at this time. */

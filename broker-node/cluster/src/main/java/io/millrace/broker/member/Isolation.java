@@ -160,7 +160,7 @@ final class Isolation {
 
     /**
      * Returns whether another broker should lead, because coordinators need the leaders of all shards. The leader of the
-     * metadata first waits for the broker at the other end of the cut to leave, which one of an earlier release never does.
+     * metadata first waits for the broker at the other end of the cut to leave.
      */
     synchronized boolean shouldLeave(boolean leadsMetadata) {
         return !unreachableFor(leadsMetadata ? LONG_PATIENCE : PATIENCE).isEmpty();
@@ -182,8 +182,8 @@ final class Isolation {
     }
 
     /**
-     * Whether another broker follows the leader of the metadata. One that does not declines leadership. A broker of an
-     * earlier release shows it only by its replica of the metadata.
+     * Whether another broker follows the leader of the metadata. One that does not declines leadership, but its
+     * replica of the metadata can show the loss of the leader earlier.
      */
     static boolean followsMetadata(BrokerStatus other) {
         return !other.declinesLeadership()
@@ -191,14 +191,5 @@ final class Isolation {
                         .noneMatch(replica -> replica.shard() == ShardEntry.METADATA_SHARD
                                 && !replica.leading()
                                 && replica.leader() == Leadership.NO_LEADER);
-    }
-
-    /**
-     * Whether another broker shows that the metadata has a leader. Only a replica of the metadata can, because a broker of an
-     * earlier release without one always seems to follow.
-     */
-    static boolean knowsMetadataLeader(BrokerStatus other) {
-        return followsMetadata(other)
-                && other.replicas().stream().anyMatch(replica -> replica.shard() == ShardEntry.METADATA_SHARD);
     }
 }

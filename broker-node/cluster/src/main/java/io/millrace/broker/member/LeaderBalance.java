@@ -153,7 +153,7 @@ final class LeaderBalance {
         if (image.get().brokers().keySet().stream()
                 .filter(broker -> broker != self)
                 .flatMap(broker -> others.apply(broker).stream())
-                .noneMatch(Isolation::knowsMetadataLeader)) {
+                .noneMatch(Isolation::followsMetadata)) {
             return false;
         }
         SortedMap<Integer, List<RaftVoter>> targets = targets(

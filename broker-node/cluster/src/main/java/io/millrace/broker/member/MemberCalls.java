@@ -30,7 +30,6 @@ import io.millrace.replication.Leadership;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -228,6 +227,6 @@ final class MemberCalls implements LocalMember {
                 Build.OWN,
                 own.certificateBeginMillis().getAsLong(),
                 isStarting() || isIsolated || own.disk().declinesLeadership() || !isCurrent.getAsBoolean(),
-                OptionalLong.of(own.disk().recentStallMillis()));
+                own.disk().recentStallMillis());
     }
 }

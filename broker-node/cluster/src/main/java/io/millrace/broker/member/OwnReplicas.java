@@ -18,7 +18,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
@@ -69,7 +68,7 @@ public record OwnReplicas(
                 Build.OWN,
                 certificateBeginMillis.getAsLong(),
                 false,
-                OptionalLong.of(disk.recentStallMillis()));
+                disk.recentStallMillis());
     }
 
     public List<ReplicaState> states() {

@@ -22,7 +22,6 @@ import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.internal.v1.VerifyMovedRequest;
 import io.millrace.internal.v1.VerifyMovedResponse;
 import io.millrace.protocol.Faults;
-import io.millrace.replication.Leadership;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.extent.ReplicaVerification;
 import io.millrace.replication.shard.Shard;
@@ -95,7 +94,6 @@ record ReplicaCalls(
         int shard = request.getShard();
         if (!ShardChanges.wasRemoved(view.image(), shard)) {
             checkPlacement(shard, false, request.getMetadataVersion(), deadlineNanos);
-            checkIsNoMember(shard);
         }
         copies.without(shard, deadlineNanos, () -> own.shards().delete(shard));
         return CloseReplicaResponse.getDefaultInstance();
@@ -141,21 +139,6 @@ record ReplicaCalls(
         RaftVoter to = StatusCodec.voter(request.getTo());
         await(transfers.transfer(shard, to, millisUntil(deadlineNanos)), shard, deadlineNanos);
         return HandOverResponse.getDefaultInstance();
-    }
-
-    /**
-     * Checks that the replica is no Raft member, as far as is known here. A metadata leader that runs the first release
-     * knows only the incarnations of brokers. It takes a replica with its own incarnation for one that is not a member.
-     * A replica that follows a leader may be a member.
-     */
-    private void checkIsNoMember(int shard) {
-        Leadership known = own.leadership(shard);
-        if (known != null && known.leaderId() != null && own.shards().incarnation(shard) != self.incarnation()) {
-            throw Faults.unavailable(
-                    "shard/" + shard,
-                    "The replica on broker " + self.broker()
-                            + " cannot be closed yet: the leader has not removed it from the shard's replica set.");
-        }
     }
 
     /**

@@ -32,9 +32,6 @@ record Successors(
      */
     private static final long CLOSE_ENTRIES = 20;
 
-    /** A broker of an earlier release does not report its disk. It counts as faster than a disk with this stall. */
-    private static final long HUNG_MILLIS = 10_000;
-
     private record Candidate(RaftVoter voter, BrokerStatus status) {}
 
     /** Returns the voter on the preferred broker, if it can lead at once and does not decline. */
@@ -92,9 +89,7 @@ record Successors(
      * leave the threshold at slightly different times, and the factor keeps the first or last of them from transferring.
      */
     private static boolean isFaster(BrokerStatus other, long stallMillis) {
-        return other.diskStallMillis().isEmpty()
-                ? stallMillis >= HUNG_MILLIS
-                : !DiskStalls.isSlow(other) && 2 * other.diskStallMillis().getAsLong() <= stallMillis;
+        return !DiskStalls.isSlow(other) && 2 * other.diskStallMillis() <= stallMillis;
     }
 
     private boolean canVote(BrokerStatus other) {

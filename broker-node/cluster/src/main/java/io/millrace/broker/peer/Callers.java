@@ -1,7 +1,6 @@
 package io.millrace.broker.peer;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -11,7 +10,6 @@ import io.millrace.broker.cluster.Caller;
 import io.millrace.broker.cluster.Formation;
 import io.millrace.broker.cluster.Member;
 import io.millrace.internal.v1.PeerServiceGrpc;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.ArrayDeque;
@@ -82,11 +80,10 @@ public final class Callers implements ServerInterceptor {
             return; // PeerGate refuses the call.
         }
         Member me = self.get();
-        String address = headers.address();
         Caller caller = new Caller(
                 headers.clusterId(),
                 headers.broker(),
-                parse(address != null ? address : guess(call, me)),
+                parse(headers.address()),
                 parse(call.getAuthority()),
                 CallerCertificate.isCertified());
         add(caller);
@@ -101,13 +98,6 @@ public final class Callers implements ServerInterceptor {
                     caller.dialed(),
                     own.clusterId());
         }
-    }
-
-    /** An earlier release does not send its address. Most clusters use the same port on all machines. */
-    private static @Nullable String guess(ServerCall<?, ?> call, Member me) {
-        return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress remote
-                ? new Address(remote.getAddress().getHostAddress(), me.peer().clusterPort()).toString()
-                : null;
     }
 
     /** Returns the address, or null if the text is none that a connection could be opened to. */

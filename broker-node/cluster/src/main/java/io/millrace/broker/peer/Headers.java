@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The caller and the target of a call between brokers, in its headers. Immutable.
  *
  * @param target the broker that the call is for; -1: any broker that answers
- * @param address the caller's cluster port as host:port, or null if the caller runs an earlier release
+ * @param address the caller's cluster port as host:port, or null if the header is missing
  */
 record Headers(
         int protocol,

@@ -91,8 +91,7 @@ final class MetadataWatchers {
             lock.lock();
             try {
                 shown = Math.max(shown, request.getVersion());
-                // A broker of an earlier release discards the streamed image while it follows its replica.
-                takesChanges = request.getTakesChanges() && !request.getFollowsReplica();
+                takesChanges = request.getTakesChanges();
                 isBegun = true;
                 if (isNewest()) {
                     waits.confirmed(broker, shown, clock.getAsLong() - sentNanos);

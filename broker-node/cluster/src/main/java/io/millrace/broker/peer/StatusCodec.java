@@ -15,7 +15,6 @@ import io.millrace.replication.LogEnd;
 import io.millrace.replication.RaftVoter;
 import io.millrace.replication.ReplicaLag;
 import io.millrace.replication.VerificationState;
-import java.util.OptionalLong;
 import java.util.Set;
 
 /** Converts the status of a broker and its replicas to and from messages. Pure. */
@@ -30,8 +29,8 @@ public final class StatusCodec {
                 .setVersion(status.build().version())
                 .setFormats(status.build().formats())
                 .setCertificateBeginMillis(status.certificateBeginMillis())
-                .setStarting(status.declinesLeadership());
-        status.diskStallMillis().ifPresent(wire::setDiskStallMillis);
+                .setStarting(status.declinesLeadership())
+                .setDiskStallMillis(status.diskStallMillis());
         status.whereabouts().brokers().forEach(broker -> wire.addBrokers(MemberCodec.encode(broker)));
         for (ReplicaState state : status.replicas()) {
             ReplicaStatus.Builder replica = ReplicaStatus.newBuilder()
@@ -80,7 +79,7 @@ public final class StatusCodec {
                 new Build(wire.getVersion(), Math.max(Formats.FIRST, wire.getFormats())),
                 wire.getCertificateBeginMillis(),
                 wire.getStarting(),
-                wire.hasDiskStallMillis() ? OptionalLong.of(wire.getDiskStallMillis()) : OptionalLong.empty());
+                wire.getDiskStallMillis());
     }
 
     /** @param broker incarnation of the broker, used for all its replicas where it is too old to report theirs */

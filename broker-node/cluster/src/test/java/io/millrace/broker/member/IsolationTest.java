@@ -199,14 +199,11 @@ class IsolationTest {
     }
 
     @Test
-    void onlyAReplicaOfTheMetadataShowsThatItHasALeader() {
+    void aReplicaOfTheMetadataWithoutALeaderDoesNotFollow() {
         BrokerStatus follower = LeaderStates.status(LeaderStates.follower(0, 2, ""));
         BrokerStatus candidate = LeaderStates.status(LeaderStates.follower(0, Leadership.NO_LEADER, ""));
         BrokerStatus other = LeaderStates.status(LeaderStates.follower(1, 2, ""));
 
-        assertThat(List.of(follower, candidate, other))
-                .map(Isolation::knowsMetadataLeader)
-                .containsExactly(true, false, false);
         assertThat(List.of(follower, candidate, other))
                 .map(Isolation::followsMetadata)
                 .containsExactly(true, false, true);

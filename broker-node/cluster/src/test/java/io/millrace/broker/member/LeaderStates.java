@@ -9,7 +9,6 @@ import io.millrace.replication.LogEnd;
 import io.millrace.replication.VerificationState;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 
 /** Creates what the replicas of a shard report about its leader. */
 final class LeaderStates {
@@ -25,8 +24,7 @@ final class LeaderStates {
     }
 
     static BrokerStatus status(ReplicaState... replicas) {
-        return new BrokerStatus(
-                1, List.of(replicas), Map.of(), BrokerAddresses.NONE, Build.OWN, 0, false, OptionalLong.empty());
+        return new BrokerStatus(1, List.of(replicas), Map.of(), BrokerAddresses.NONE, Build.OWN, 0, false, 0);
     }
 
     private static ReplicaState state(

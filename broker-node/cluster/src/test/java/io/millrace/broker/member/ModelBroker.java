@@ -36,7 +36,6 @@ import io.millrace.testing.Simulation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -244,7 +243,7 @@ final class ModelBroker implements Introduction {
                 Build.OWN,
                 0,
                 false,
-                OptionalLong.empty());
+                0);
     }
 
     private MetadataChange change(MetadataEntry.Builder entry) {

@@ -23,7 +23,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.AfterEach;
@@ -54,8 +53,7 @@ class PlacementLoopTest {
     }
 
     private PlacementLoop loop(MetadataTerm term, Executor steps, Set<Integer> responding) {
-        BrokerStatus empty = new BrokerStatus(
-                1, List.of(), Map.of(), BrokerAddresses.NONE, Build.OWN, 0, false, OptionalLong.empty());
+        BrokerStatus empty = new BrokerStatus(1, List.of(), Map.of(), BrokerAddresses.NONE, Build.OWN, 0, false, 0);
         return new PlacementLoop(
                 term,
                 image -> Maps.toMap(responding, broker -> empty),

@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +30,7 @@ class SuccessorsTest {
     private static final int SHARD = 4;
     private static final long COMMIT_INDEX = 1_000;
     private static final BrokerStatus FAST = stalled(0);
-    private static final BrokerStatus DECLINING = status(true, OptionalLong.of(0), "");
+    private static final BrokerStatus DECLINING = status(true, 0, "");
 
     private final Map<String, Long> indexes = new HashMap<>();
     private final Set<RaftVoter> outOfSync = new HashSet<>();
@@ -42,10 +41,10 @@ class SuccessorsTest {
     }
 
     private static BrokerStatus stalled(long millis) {
-        return status(millis >= DiskStalls.SLOW_MILLIS, OptionalLong.of(millis), "");
+        return status(millis >= DiskStalls.SLOW_MILLIS, millis, "");
     }
 
-    private static BrokerStatus status(boolean declines, OptionalLong stallMillis, String quarantined) {
+    private static BrokerStatus status(boolean declines, long stallMillis, String quarantined) {
         ReplicaState replica = new ReplicaState(
                 SHARD,
                 1,
@@ -94,8 +93,7 @@ class SuccessorsTest {
         assertThat(among(FAST).faster(20_000)).isEmpty();
         assertThat(among(FAST, null).faster(20_000)).isEmpty();
         assertThat(among(FAST, stalled(3_000)).faster(20_000)).isEmpty();
-        assertThat(among(FAST, status(false, OptionalLong.of(0), "corrupt")).faster(20_000))
-                .isEmpty();
+        assertThat(among(FAST, status(false, 0, "corrupt")).faster(20_000)).isEmpty();
     }
 
     @Test
@@ -122,13 +120,6 @@ class SuccessorsTest {
     void theOtherDisksMustBeTwiceAsFast() {
         assertThat(among(stalled(1_800), stalled(1_800)).faster(3_000)).isEmpty();
         assertThat(among(stalled(1_800), stalled(1_800)).faster(3_600)).hasSize(2);
-    }
-
-    @Test
-    void brokersOfAnEarlierReleaseTakeOverOnlyFromADiskThatHangs() {
-        BrokerStatus earlier = status(false, OptionalLong.empty(), "");
-        assertThat(among(earlier, earlier).faster(9_800)).isEmpty();
-        assertThat(among(earlier, earlier).faster(10_000)).hasSize(2);
     }
 
     @Test

@@ -60,11 +60,6 @@ class CallersTest {
     }
 
     @Test
-    void aCallerOfAnEarlierReleaseIsExpectedAtTheSamePort() {
-        assertThat(call(null).address()).isEqualTo(new Address("127.0.0.1", peer.clusterPort()));
-    }
-
-    @Test
     void aCallerWithAnUnusableAddressStillCounts() {
         for (String address : List.of("", "host", "host:0", "two words:1", "a/b:1", "user@host:1")) {
             assertThat(call(address)).as(address).isEqualTo(new Caller(CLUSTER, 2, null, peer.address(), false));

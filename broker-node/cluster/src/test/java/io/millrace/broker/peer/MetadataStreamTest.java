@@ -8,7 +8,6 @@ import io.millrace.broker.metadata.image.ClusterImage;
 import io.millrace.broker.metadata.image.ClusterImageTest;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.image.TopicChanges;
-import io.millrace.broker.metadata.replica.ImageParts;
 import io.millrace.broker.metadata.replica.MetadataView;
 import io.millrace.internal.v1.MetadataPart;
 import io.millrace.internal.v1.WatchMetadataRequest;
@@ -117,26 +116,6 @@ final class MetadataStreamTest {
         assertThat(stored)
                 .hasSize(9)
                 .allSatisfy(topic -> assertThat(view.image().topic(topic.id())).isSameAs(topic));
-    }
-
-    /** A broker of the previous release discards the streamed image when it reports that it follows its replica. */
-    @Test
-    void aBrokerThatFollowsItsReplicaReceivesWholeImages() {
-        leader.onNext(WatchMetadataRequest.newBuilder()
-                .setVersion(-1)
-                .setTakesChanges(true)
-                .build());
-        for (int topic = 0; topic < 3; topic++) {
-            leader.onNext(WatchMetadataRequest.newBuilder()
-                    .setVersion(parts.remove().getVersion())
-                    .setTakesChanges(true)
-                    .setFollowsReplica(true)
-                    .build());
-            commit(topic);
-            leaderApplies();
-
-            assertThat(new ImageParts().add(parts.element())).isEqualTo(log.get(appliedByLeader));
-        }
     }
 
     @Seeds(200)

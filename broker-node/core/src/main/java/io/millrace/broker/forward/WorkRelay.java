@@ -25,15 +25,12 @@ import io.millrace.v1.SettleAs;
 import io.millrace.v1.SettleResult;
 import io.millrace.v1.WorkRequest;
 import io.millrace.v1.WorkResponse;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -57,9 +54,6 @@ final class WorkRelay implements QueueDispatch.Session {
 
     @GuardedBy("lock")
     private long lastId;
-
-    @GuardedBy("lock")
-    private final WorkFallback protocol = new WorkFallback(this::write, this::later);
 
     private record Waiter(int settlements, Consumer<List<Settled>> answer) {
         void fail(Fault why) {
@@ -114,38 +108,15 @@ final class WorkRelay implements QueueDispatch.Session {
         lock.lock();
         try {
             if (requests != null) {
-                protocol.send(request.build());
+                requests.onNext(request.build());
             }
             return requests != null;
-        } finally {
-            lock.unlock();
-        }
-    }
-
-    private void write(WorkRequest request) {
-        lock.lock();
-        try {
-            if (requests != null) {
-                requests.onNext(request);
-            }
         } catch (IllegalStateException e) {
             requests = null; // the call has just ended, and reports that
+            return false;
         } finally {
             lock.unlock();
         }
-    }
-
-    /** Runs a task of the fallback after a delay, with the lock. */
-    private void later(Duration delay, Runnable task) {
-        CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS, Runnable::run)
-                .execute(() -> {
-                    lock.lock();
-                    try {
-                        task.run();
-                    } finally {
-                        lock.unlock();
-                    }
-                });
     }
 
     private void reserved(long id) {
@@ -233,17 +204,6 @@ final class WorkRelay implements QueueDispatch.Session {
 
         @Override
         public void onNext(WorkResponse response) {
-            List<WorkResponse> translated;
-            lock.lock();
-            try {
-                translated = protocol.received(response);
-            } finally {
-                lock.unlock();
-            }
-            translated.forEach(this::handle);
-        }
-
-        private void handle(WorkResponse response) {
             switch (response.getMessageCase()) {
                 case WELCOME -> {
                     if (isWelcome) {
@@ -274,7 +234,7 @@ final class WorkRelay implements QueueDispatch.Session {
                 case DRAINED -> listener.drained();
                 case PULLED -> listener.pulled(response.getPulled().getReady());
                 case AVAILABLE -> listener.available();
-                case PONG, RECEIPT, RENEWED, MESSAGE_NOT_SET -> {}
+                case PONG, RENEWED, MESSAGE_NOT_SET -> {}
             }
         }
 

@@ -5,7 +5,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
@@ -16,10 +15,10 @@ import java.util.stream.Collectors;
  * @param moveFailures where it leads the metadata: the last failure of each shard's move, by shard
  * @param whereabouts addresses of all brokers, as far as it knows them
  * @param build that it runs
- * @param certificateBeginMillis the time from which its certificate is valid; 0: it has none, or is too old to report it
+ * @param certificateBeginMillis the time from which its certificate is valid; 0: it has none
  * @param declinesLeadership it should lead only if no other broker can, because it has just started, its disk was slow,
  *     or it cannot reach all leaders
- * @param diskStallMillis the longest time for which its disk has recently held up work, or empty if it is too old to report it
+ * @param diskStallMillis the longest time for which its disk has recently held up work
  */
 public record BrokerStatus(
         int incarnation,
@@ -29,7 +28,7 @@ public record BrokerStatus(
         Build build,
         long certificateBeginMillis,
         boolean declinesLeadership,
-        OptionalLong diskStallMillis) {
+        long diskStallMillis) {
     public BrokerStatus {
         replicas = List.copyOf(replicas);
         moveFailures = Map.copyOf(moveFailures);

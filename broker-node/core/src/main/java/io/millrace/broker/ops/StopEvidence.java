@@ -68,9 +68,7 @@ record StopEvidence(ClusterHealth.View first, ClusterHealth.View latest, long el
                         .allMatch(earlier -> replica.appliedIndex() >= earlier.appliedIndex());
     }
 
-    /** Under a leader of an earlier release, the follower's own report is the only evidence. */
     private boolean isConfirmed(ReplicaLag lag) {
-        return lag.state() == ReplicaLag.State.UNKNOWN
-                || (lag.state() == ReplicaLag.State.IN_SYNC && lag.millis() < elapsedMillis);
+        return lag.state() == ReplicaLag.State.IN_SYNC && lag.millis() < elapsedMillis;
     }
 }

@@ -7,7 +7,6 @@ import io.millrace.replication.LogEnd;
 import io.millrace.replication.VerificationState;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 final class ClusterHealthTest {
@@ -31,8 +30,7 @@ final class ClusterHealthTest {
                 0,
                 CopyState.NONE,
                 0);
-        return new BrokerStatus(
-                1, List.of(replica), Map.of(), BrokerAddresses.NONE, Build.OWN, 0, false, OptionalLong.empty());
+        return new BrokerStatus(1, List.of(replica), Map.of(), BrokerAddresses.NONE, Build.OWN, 0, false, 0);
     }
 
     private static ClusterHealth.View view(boolean isComplete, Map<Integer, BrokerStatus> brokers) {

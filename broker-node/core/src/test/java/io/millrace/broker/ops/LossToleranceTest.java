@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -63,16 +62,7 @@ final class LossToleranceTest {
                     CopyState.NONE,
                     0);
             brokers.put(
-                    id,
-                    new BrokerStatus(
-                            1,
-                            List.of(replica),
-                            Map.of(),
-                            BrokerAddresses.NONE,
-                            Build.OWN,
-                            0,
-                            false,
-                            OptionalLong.empty()));
+                    id, new BrokerStatus(1, List.of(replica), Map.of(), BrokerAddresses.NONE, Build.OWN, 0, false, 0));
         }
         return new ClusterHealth.View(true, brokers.keySet(), brokers, List.of(), List.of(problems));
     }

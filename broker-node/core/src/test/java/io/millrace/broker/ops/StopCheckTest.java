@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -61,16 +60,7 @@ final class StopCheckTest {
                     CopyState.NONE,
                     0);
             brokers.put(
-                    id,
-                    new BrokerStatus(
-                            1,
-                            List.of(state),
-                            Map.of(),
-                            BrokerAddresses.NONE,
-                            Build.OWN,
-                            0,
-                            false,
-                            OptionalLong.empty()));
+                    id, new BrokerStatus(1, List.of(state), Map.of(), BrokerAddresses.NONE, Build.OWN, 0, false, 0));
         }
         return new ClusterHealth.View(true, brokers.keySet(), brokers, List.of(), List.of());
     }
@@ -102,9 +92,7 @@ final class StopCheckTest {
             IN_SYNC,      100, -1, 100, false
             UNCONFIRMED,  100,  1, 100, false
             DISCONNECTED, 100,  1, 100, false
-            UNKNOWN,        0,  1, 100, true
-            UNKNOWN,        0,  1,  99, false
-            UNKNOWN,        0, -1, 100, false
+            UNKNOWN,        0,  1, 100, false
             """)
     void aFollowerCountsOnlyIfItHasCaughtUpSinceTheQuestion(
             State state, long lagMillis, int leader, long applied, boolean counts) {

@@ -56,7 +56,7 @@ public final class ExpectedTopics {
                             deadline)
                     .getTopicsList();
         } catch (FaultException e) {
-            return e.fault().code() == ErrorCode.UNSUPPORTED_VERSION ? List.of() : names;
+            return names;
         }
     }
 }

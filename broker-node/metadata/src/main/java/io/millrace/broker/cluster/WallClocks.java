@@ -14,14 +14,9 @@ import java.util.function.Predicate;
 
 /**
  * Compares the clocks of the brokers, which each broker sends to the others every second: its wall clock and its
- * {@link SteadyClock}. One wrong clock has no effect: only a time that a majority has reached counts. A broker of an
- * earlier release has no steady clock. Its wall clock counts instead, once that has not jumped for a minute. Thread
- * safe.
+ * {@link SteadyClock}. One wrong clock has no effect: only a time that a majority has reached counts. Thread safe.
  */
 public final class WallClocks {
-    /** The steady clock of a broker that has none. */
-    public static final long NO_STEADY_CLOCK = 0;
-
     /** The steady clock of a broker that does not know the length of its outage yet. */
     public static final long NOT_KNOWN = -1;
 
@@ -49,15 +44,12 @@ public final class WallClocks {
 
         /** Whether the report has a time that shards may follow. */
         boolean counts(long now) {
-            return now - heardNanos < SILENCE_NANOS
-                    && (steadyMillis == NO_STEADY_CLOCK ? isSteady(now) : steadyMillis != NOT_KNOWN);
+            return now - heardNanos < SILENCE_NANOS && steadyMillis != NOT_KNOWN;
         }
 
         /** Returns the difference between that time and the monotonic clock of this broker. */
         long steadyAheadMillis() {
-            return steadyMillis == NO_STEADY_CLOCK
-                    ? aheadMillis
-                    : steadyMillis - TimeUnit.NANOSECONDS.toMillis(heardNanos);
+            return steadyMillis - TimeUnit.NANOSECONDS.toMillis(heardNanos);
         }
 
         boolean goesOn(long aheadNow, long now) {

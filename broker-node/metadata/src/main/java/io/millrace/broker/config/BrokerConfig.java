@@ -232,7 +232,6 @@ public record BrokerConfig(
             ProtocolPort managementPort,
             String product,
             Duration heartbeat,
-            int ackWindow,
             Duration consumerTimeout,
             Duration keepDoneTime,
             long keepDoneBytes) {
@@ -243,7 +242,6 @@ public record BrokerConfig(
             Settings.AMQP_PORT.check(port.number());
             Settings.AMQP_MANAGEMENT_PORT.check(managementPort.number());
             Settings.AMQP_HEARTBEAT.check(heartbeat);
-            Settings.AMQP_ACK_WINDOW.check(ackWindow);
             Settings.AMQP_CONSUMER_TIMEOUT.check(consumerTimeout);
             Settings.AMQP_KEEP_DONE_TIME.check(keepDoneTime);
             Settings.AMQP_KEEP_DONE_BYTES.check(keepDoneBytes);

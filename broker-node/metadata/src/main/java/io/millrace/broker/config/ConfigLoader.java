@@ -317,7 +317,6 @@ public final class ConfigLoader {
                         : new ProtocolPort(port.host(), management.number(), ProtocolPort.Mode.AUTO),
                 value(Settings.AMQP_PRODUCT),
                 value(Settings.AMQP_HEARTBEAT),
-                value(Settings.AMQP_ACK_WINDOW),
                 value(Settings.AMQP_CONSUMER_TIMEOUT),
                 value(Settings.AMQP_KEEP_DONE_TIME),
                 value(Settings.AMQP_KEEP_DONE_BYTES));

@@ -334,7 +334,7 @@ public final class Settings {
             -1,
             65_535,
             AUTO,
-            "Port for Kafka clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured standalone broker listens on port 9092 of the loopback address, and other brokers do not listen. auto also disables the listener if port 9092 is in use, if listen.port is 0, or if an upgrade from formats 2 is not finalized yet. if-free is like 9092, but disables the listener if that port is in use. In a cluster, set this port on all brokers or on none.");
+            "Port for Kafka clients. 0 picks a free port, and -1 disables the listener. With auto, an unsecured standalone broker listens on port 9092 of the loopback address, and other brokers do not listen. auto also disables the listener if port 9092 is in use, or if listen.port is 0. if-free is like 9092, but disables the listener if that port is in use. In a cluster, set this port on all brokers or on none.");
     public static final Setting<String> KAFKA_HOST = Setting.text(
             "kafka.host",
             "",
@@ -537,12 +537,6 @@ public final class Settings {
             Duration.ofHours(1),
             "60s",
             "Heartbeat interval that the broker proposes to AMQP clients, rounded up to whole seconds. The client chooses the final value. 0s proposes to disable heartbeats.");
-    public static final Setting<Integer> AMQP_ACK_WINDOW = Setting.number(
-            "amqp.ack-window",
-            0,
-            10_000,
-            "1",
-            "Deprecated; has no effect. To speed up a consumer, raise its prefetch count.");
     public static final Setting<Duration> AMQP_CONSUMER_TIMEOUT = Setting.duration(
             "amqp.consumer-timeout",
             Duration.ZERO,
@@ -735,7 +729,6 @@ public final class Settings {
             AMQP_HOST,
             AMQP_PRODUCT,
             AMQP_HEARTBEAT,
-            AMQP_ACK_WINDOW,
             AMQP_CONSUMER_TIMEOUT,
             AMQP_MAX_MESSAGE_BYTES,
             AMQP_KEEP_DONE_TIME,

@@ -4,8 +4,6 @@ import io.millrace.broker.config.Setting;
 import io.millrace.broker.config.Settings;
 import io.millrace.broker.metadata.routing.ItemResult;
 import io.millrace.broker.metadata.routing.Router;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.internal.v1.ConfigurationRequest;
 import io.millrace.internal.v1.PeerServiceGrpc;
 import io.millrace.v1.BrokerSetting;
@@ -64,14 +62,10 @@ public final class SettingsSurvey {
         private long silentTicks;
 
         void answered(ItemResult<DescribeBrokerResponse> result) {
-            Fault fault = result.fault();
-            // A release without this call has no values to compare.
-            isConfirmed = fault == null || fault.code() == ErrorCode.UNSUPPORTED_VERSION;
+            isConfirmed = result.fault() == null;
             if (isConfirmed) {
-                values = fault != null
-                        ? Map.of()
-                        : result.get().getSettingsList().stream()
-                                .collect(Collectors.toMap(BrokerSetting::getKey, BrokerSetting::getValue));
+                values = result.get().getSettingsList().stream()
+                        .collect(Collectors.toMap(BrokerSetting::getKey, BrokerSetting::getValue));
                 silentTicks = 0;
             }
         }

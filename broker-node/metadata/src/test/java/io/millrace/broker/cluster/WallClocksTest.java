@@ -19,7 +19,8 @@ class WallClocksTest {
         for (int second = 0; second < seconds; second++) {
             time.advance(Duration.ofSeconds(1));
             for (int broker = 1; broker <= aheadMillis.length; broker++) {
-                clocks.heard(broker, time.millis() + aheadMillis[broker - 1], WallClocks.NO_STEADY_CLOCK);
+                long millis = time.millis() + aheadMillis[broker - 1];
+                clocks.heard(broker, millis, millis);
             }
         }
     }
@@ -35,26 +36,21 @@ class WallClocksTest {
     }
 
     @Test
-    void aMajorityIsHeardOnceItHasBeenSteadyForAWhile() {
-        pass(60, 0, 0);
-        assertThat(clocks.reached(THREE)).isEmpty();
+    void onlyAMajorityCounts() {
         pass(1, 0, 0);
         assertThat(clocks.reached(THREE)).hasValue(time.millis());
         assertThat(clocks.reached(List.of(1, 3, 4))).as("one of three is known").isEmpty();
-        pass(30, DAY, DAY);
-        assertThat(clocks.reached(THREE)).as("two have just jumped").isEmpty();
-        pass(31, DAY, DAY);
-        assertThat(clocks.reached(THREE)).hasValue(time.millis() + DAY);
     }
 
     /** As that of a machine that is set right soon after its start. */
     @Test
-    void aClockAloneCountsAfterAWhileToo() {
+    void aWallClockIsSteadyAMinuteAfterItsLastJump() {
         pass(20, DAY);
         pass(50, 0);
-        assertThat(clocks.reached(List.of(1))).isEmpty();
+        assertThat(clocks.isSteady(1, time.millis())).isFalse();
         pass(20, 0);
-        assertThat(clocks.reached(List.of(1))).hasValue(time.millis());
+        assertThat(clocks.isSteady(1, time.millis())).isTrue();
+        assertThat(clocks.isSteady(1, time.millis() + DAY)).isFalse();
         assertThat(clocks.aheadMillis(1, List.of(1))).isZero();
     }
 

@@ -80,7 +80,6 @@ final class ConfigLoaderTest {
                                 ProtocolPort.usual(15_672),
                                 "RabbitMQ",
                                 Duration.ofMinutes(1),
-                                1,
                                 Duration.ZERO,
                                 Duration.ofDays(1),
                                 64L << 20),

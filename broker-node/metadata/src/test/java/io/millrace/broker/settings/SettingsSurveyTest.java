@@ -205,15 +205,6 @@ class SettingsSurveyTest implements PeerTransport {
         assertThat(retentionMillis()).isEqualTo(1_000);
     }
 
-    @Test
-    void aReleaseWithoutTheCallDelaysNothing() {
-        configs.put(2, config(SHORT));
-        failures.put(3, ErrorCode.UNSUPPORTED_VERSION);
-        tick(2);
-        assertThat(retentionMillis()).isEqualTo(1_000);
-        assertThat(calls).isEqualTo(2);
-    }
-
     @ParameterizedTest
     @ValueSource(ints = {3, 12, 100})
     void theIdleCallsDoNotGrowWithTheCluster(int brokers) {

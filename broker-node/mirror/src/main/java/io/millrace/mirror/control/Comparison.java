@@ -10,7 +10,6 @@ import io.millrace.error.Fault;
 import io.millrace.internal.v1.MirrorPartitionOffsets;
 import io.millrace.internal.v1.MirrorPartitionOffsets.Offset;
 import io.millrace.internal.v1.MirrorPartitionOffsets.Origin;
-import io.millrace.mirror.control.TargetGroups.Coverage;
 import io.millrace.mirror.source.MirrorSource.Committed;
 import io.millrace.mirror.source.SourcePartition;
 import io.millrace.mirror.source.SourceTopic;
@@ -238,11 +237,6 @@ record Comparison(LinkPlan plan, @Nullable GroupSides sides, SourceEnds ends) {
             }
             if (mirror == null) {
                 return uncopied();
-            }
-            if (sides.target().coverage() == Coverage.UNSUPPORTED) {
-                return sides.faults().containsKey(name)
-                        ? uncopied()
-                        : new Finding(State.UNKNOWN, "is not compared until all brokers are upgraded");
             }
             Topic created = mirror;
             Set<Integer> stale = sides.stale(plan, name, created);

@@ -40,13 +40,6 @@ record LinkWarnings(LinkPlan plan, LinkView view) {
             warnings.add("the comparison lists only " + Comparison.MAX_GROUPS
                     + " groups. Describe single topics to see more");
         }
-        if (rows.stream()
-                .anyMatch(row -> row.getKind() != MirrorComparison.Kind.TOPIC
-                        && row.getState() == MirrorComparison.State.UNKNOWN)) {
-            warnings.add(
-                    "groups are not compared until all brokers of this cluster are upgraded. A group that has already been used here"
-                            + " may skip or repeat records, so check its offsets");
-        }
         rows.stream()
                 .filter(row -> row.getDetail().equals(Comparison.UNWATCHED))
                 .forEach(

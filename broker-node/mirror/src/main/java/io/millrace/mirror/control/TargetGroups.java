@@ -37,9 +37,7 @@ record TargetGroups(
     enum Coverage {
         COMPLETE,
         /** The leader of a shard has not responded. */
-        PARTIAL,
-        /** A broker runs a release that cannot report its groups. */
-        UNSUPPORTED
+        PARTIAL
     }
 
     /** @param offsets by topic id and partition number */
@@ -95,7 +93,7 @@ record TargetGroups(
     }
 
     boolean isReachable(PartitionId partition) {
-        return coverage == Coverage.UNSUPPORTED || partitions.containsKey(partition);
+        return partitions.containsKey(partition);
     }
 
     /** Whether offsets in a topic may be missing because a leader has not responded. */

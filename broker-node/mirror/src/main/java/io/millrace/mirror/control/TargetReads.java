@@ -19,8 +19,6 @@ import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.metadata.routing.Steps;
 import io.millrace.broker.metadata.topic.TopicConfigs;
 import io.millrace.broker.name.QualifiedName;
-import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.internal.v1.MirrorGroup;
 import io.millrace.internal.v1.MirrorGroupsRequest;
 import io.millrace.internal.v1.MirrorGroupsResponse;
@@ -82,12 +80,9 @@ public final class TargetReads {
         List<MirrorPartitionOffsets> partitions = new ArrayList<>();
         Coverage coverage = Coverage.COMPLETE;
         for (ItemResult<ShardRead> result : results.values()) {
-            Fault fault = result.fault();
-            if (fault == null) {
+            if (result.fault() == null) {
                 groups.addAll(result.get().groups);
                 partitions.addAll(result.get().partitions);
-            } else if (fault.code() == ErrorCode.UNSUPPORTED_VERSION) {
-                return TargetGroups.of(List.of(), List.of(), Coverage.UNSUPPORTED);
             } else {
                 coverage = Coverage.PARTIAL;
             }

@@ -209,16 +209,6 @@ final class ComparisonTest {
     }
 
     @Test
-    void anUnfinishedUpgradeBlocksOnlyForShareGroups() {
-        log.clearOffsets();
-        coverage = Coverage.UNSUPPORTED;
-        assertState(State.UNKNOWN, "upgraded");
-        assertThat(sides().target().lacks(Links.topic(image))).isFalse();
-        there.put(GROUP, new SourceGroup(true, true, at(40).offsets(), Set.of(), Set.of("orders"), ""));
-        assertState(State.DIFFERENT, "cluster finalize");
-    }
-
-    @Test
     void retentionDiffersOnlyIfItDeletesUnreadRecords() {
         log.setKeptFrom(40);
         assertState(State.EQUAL, "");
@@ -319,13 +309,5 @@ final class ComparisonTest {
                 GROUP,
                 new SourceGroup(true, true, ImmutableTable.of("orders", 0, start), Set.of(), Set.of("orders"), ""));
         assertState(state, detail);
-    }
-
-    @Test
-    void groupsThatAreNotComparedCauseAWarning() {
-        LinkWarnings warnings = new LinkWarnings(plan(), LinkView.initial(0));
-        assertThat(warnings.of(List.of(), rows("orders"))).noneMatch(one -> one.contains("not compared"));
-        coverage = Coverage.UNSUPPORTED;
-        assertThat(warnings.of(List.of(), rows("orders"))).anyMatch(one -> one.contains("not compared"));
     }
 }

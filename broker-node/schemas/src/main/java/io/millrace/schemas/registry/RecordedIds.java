@@ -13,7 +13,6 @@ import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.metadata.routing.Router;
 import io.millrace.broker.name.Namespace;
 import io.millrace.error.ErrorCode;
-import io.millrace.error.Fault;
 import io.millrace.error.FaultException;
 import io.millrace.internal.v1.FindSchemaIdsRequest;
 import io.millrace.internal.v1.FindSchemaIdsResponse;
@@ -77,19 +76,13 @@ record RecordedIds(Partitions partitions, Router router) {
                                 CallPolicy.QUICK_FAILOVER,
                                 RecordedIds::call))
                 .values();
-        boolean mayExist = results.stream().anyMatch(RecordedIds::mayExist);
+        boolean mayExist = results.stream().anyMatch(result -> result.fault() != null || result.get());
         if (mayExist) {
             LOG.info(
                     "The schema registry of namespace {} does not start at ID 1, because stored records may have IDs of an earlier registry",
                     namespace);
         }
         return mayExist;
-    }
-
-    /** A broker of an earlier release cannot check, and a first registry starts at 1 there as it always has. */
-    private static boolean mayExist(ItemResult<Boolean> result) {
-        Fault fault = result.fault();
-        return fault == null ? result.get() : fault.code() != ErrorCode.UNSUPPORTED_VERSION;
     }
 
     private static CompletableFuture<Map<PartitionId, ItemResult<Boolean>>> call(

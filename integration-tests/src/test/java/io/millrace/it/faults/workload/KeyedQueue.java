@@ -52,8 +52,8 @@ public final class KeyedQueue extends Activity {
                 .withRetries(QueueSettings.Backoff.EXPONENTIAL, Duration.ofMillis(50), Duration.ofSeconds(1));
         Waits.retry("a queue", () -> testbed.client().queues().createIfAbsent(queue, queue, true, settings));
         Credentials login = testbed.cluster().credentials();
-        own(new PlainWorker("grpc", queue, testbed.addresses(), ledger, false, login::grpcChannel));
-        own(new PlainWorker("grpc-lease-ahead", queue, testbed.addresses(), ledger, true, login::grpcChannel));
+        own(new PlainWorker("grpc", queue, testbed.addresses(), ledger, login::grpcChannel));
+        own(new PlainWorker("grpc-2", queue, testbed.addresses(), ledger, login::grpcChannel));
         MillraceClient client = own(testbed.connect(false));
         own(client.work(queue).concurrency(8).handle(this::handle));
         own(own(testbed.connect(true)).work(queue).concurrency(4).handle(this::handle));

@@ -24,10 +24,7 @@ final class Pulse extends ChannelDuplexHandler {
     /** A peer that sends nothing for 2.5 s despite pings is unreachable. */
     private static final int CALLED_BEATS = 5;
 
-    /**
-     * Callers of the previous release send nothing while they have no call. They are disconnected after 30 s, and
-     * reconnect.
-     */
+    /** A caller that sends nothing for 30 s is disconnected. */
     private static final int CALLER_BEATS = 60;
 
     private final boolean isCaller;

@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
  * counts intervals, not time, so that after a long pause of this process the peer's pending bytes are read first. Owned
  * by the event loop.
  *
- * <p>A ping announces the interval of its sender, and the receiver extends its timeout accordingly. A peer of an earlier
- * release announces none and has a fixed timeout, so it always gets pings at the shortest interval.
+ * <p>A ping announces the interval of its sender, and the receiver extends its timeout accordingly.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // a failure closes the channel, and its handlers are notified
 final class Heartbeat extends ChannelDuplexHandler {
@@ -66,7 +65,7 @@ final class Heartbeat extends ChannelDuplexHandler {
         quietMillis = spoke ? 0 : quietMillis + times.ping();
         spoke = false;
         sinceClocksMillis += times.ping();
-        int intervalMillis = peersMillis == 0 ? times.ping() : wantedMillis.getAsInt();
+        int intervalMillis = wantedMillis.getAsInt();
         // A ping that is still in the send buffer is enough, so no second one is sent.
         if ((quietMillis >= intervalMillis || intervalMillis != ownMillis) && (ping == null || ping.isDone())) {
             ping = context.writeAndFlush(PayloadBuffers.encoded(FrameHeader.ping(intervalMillis)));

@@ -25,10 +25,7 @@ public record PeerTimes(int connect, int handshake, int ping, int silence, int r
         return ping * Math.max(1, Math.min((peers + 1) / 2, MAX_SLOWDOWN));
     }
 
-    /**
-     * Returns the standard times. The previous release sends a ping once a second, so the limit allows the loss of two
-     * of its pings.
-     */
+    /** Returns the standard times. */
     public static PeerTimes standard() {
         return new PeerTimes(1_000, 4_000, 500, 2_500, 50, 1_000);
     }

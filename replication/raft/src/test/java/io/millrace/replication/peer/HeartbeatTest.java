@@ -32,9 +32,6 @@ final class HeartbeatTest {
         int clocks;
         boolean isSilent;
 
-        /** An earlier release neither sends nor reads the interval. */
-        boolean isEarlierRelease;
-
         Side() {
             channel.freezeTime();
             channel.pipeline().addLast(heartbeat);
@@ -44,7 +41,7 @@ final class HeartbeatTest {
             channel.advanceTimeBy(TIMES.ping(), TimeUnit.MILLISECONDS);
             channel.runScheduledPendingTasks();
             for (ByteBuf frame = channel.readOutbound(); frame != null; frame = channel.readOutbound()) {
-                long intervalMillis = isEarlierRelease || peer.isEarlierRelease ? 0 : frame.getLong(32);
+                long intervalMillis = frame.getLong(32);
                 frame.release();
                 frames++;
                 if (!isSilent) {
@@ -98,18 +95,6 @@ final class HeartbeatTest {
         assertThat(peers * (dialer.frames + acceptor.frames)).isLessThanOrEqualTo(toTwo * 5 / 4);
         assertThat(dialer.clocks).isGreaterThanOrEqualTo(MINUTE_MILLIS / TIMES.idlePing(peers) / 2);
         assertThat(dialer.timeouts).isEmpty();
-        assertThat(acceptor.timeouts).isEmpty();
-    }
-
-    @Test
-    void aPeerOfAnEarlierReleaseAlwaysGetsTheShortestInterval() {
-        acceptor.isEarlierRelease = true;
-        idleAmong(11);
-
-        run(MINUTE_MILLIS);
-
-        assertThat(dialer.frames).isEqualTo(MINUTE_MILLIS / TIMES.ping());
-        assertThat(dialer.clocks).isEqualTo(MINUTE_MILLIS / 1_000);
         assertThat(acceptor.timeouts).isEmpty();
     }
 

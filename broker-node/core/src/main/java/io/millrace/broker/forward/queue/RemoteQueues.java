@@ -13,28 +13,22 @@ import io.millrace.broker.forward.Origin;
 import io.millrace.broker.login.Logins;
 import io.millrace.broker.metadata.exchange.NamespaceSet;
 import io.millrace.broker.metadata.image.IdBytes;
-import io.millrace.broker.metadata.image.QueueEntry;
 import io.millrace.broker.metadata.image.Topic;
 import io.millrace.broker.metadata.routing.Destination;
 import io.millrace.broker.metadata.routing.Partitions;
 import io.millrace.broker.name.Namespace;
 import io.millrace.broker.name.QualifiedName;
 import io.millrace.broker.queue.QueueDispatch;
-import io.millrace.broker.queue.worker.QueueReason;
 import io.millrace.broker.queue.worker.QueueStats;
 import io.millrace.broker.queue.worker.WorkerListener;
 import io.millrace.broker.queue.worker.WorkerOptions;
 import io.millrace.error.FaultCodec;
 import io.millrace.error.FaultException;
-import io.millrace.protocol.Faults;
-import io.millrace.v1.DescribeQueueRequest;
 import io.millrace.v1.ExplainQueueRequest;
 import io.millrace.v1.ProducePart;
 import io.millrace.v1.ProduceResult;
 import io.millrace.v1.PurgeQueueRequest;
 import io.millrace.v1.PurgeQueueResponse;
-import io.millrace.v1.QueuePartition;
-import io.millrace.v1.QueuePartitionReason;
 import io.millrace.v1.QueueServiceGrpc;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -123,36 +117,7 @@ final class RemoteQueues {
                 .setWithCounts(true)
                 .build();
         return send(leader, queue, QueueServiceGrpc.getExplainQueueMethod(), explain)
-                .thenCompose(explained -> {
-                    if (explained.hasCounts()) {
-                        return CompletableFuture.completedFuture(QueueStats.of(explained.getCounts()));
-                    }
-                    DescribeQueueRequest describe = DescribeQueueRequest.newBuilder()
-                            .setQueue(queue.name())
-                            .build();
-                    return send(leader, queue, QueueServiceGrpc.getDescribeQueueMethod(), describe)
-                            .thenApply(described ->
-                                    estimate(queue.name(), explained.getPartitions(0), described.getPartitions(0)));
-                });
-    }
-
-    /** Derives the counts at a leader of an earlier release, which reports none. */
-    private static QueueStats estimate(String queue, QueuePartitionReason reason, QueuePartition partition) {
-        if (partition.hasError()) {
-            throw FaultCodec.decode(partition.getError()).asException();
-        }
-        QueueReason why = QueueReason.valueOf(reason.getReason().name());
-        if (why == QueueReason.LED_ELSEWHERE) {
-            throw Faults.unavailable(QueueEntry.resource(queue), "The queue currently has no leader. Try again.");
-        }
-        int atLeast = why == QueueReason.NO_WORKERS ? 0 : 1; // earlier releases do not count consumers
-        return new QueueStats(
-                Math.max(0, partition.getPending() - reason.getLeased()),
-                reason.getLeased(),
-                reason.hasConsumers() ? reason.getConsumers() : atLeast,
-                0,
-                0,
-                0);
+                .thenApply(explained -> QueueStats.of(explained.getCounts()));
     }
 
     /** Drops the messages that wait, and returns their number. */

@@ -41,7 +41,7 @@ public interface WorkerListener {
     /**
      * Answers a pull, after its deliveries.
      *
-     * @param ready the number of messages that still wait; -1: the leader runs an earlier release, and does not say
+     * @param ready the number of messages that still wait
      */
     default void pulled(long ready) {}
 

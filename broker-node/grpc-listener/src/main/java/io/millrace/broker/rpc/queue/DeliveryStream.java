@@ -92,9 +92,6 @@ abstract class DeliveryStream extends ClientStream<WorkRequest, WorkResponse> {
         if (connection == null) {
             return hello.getRelayedFor();
         }
-        if (hello.getReserves()) {
-            return QueueClient.getDefaultInstance(); // an older broker, which does not name its client
-        }
         return QueueClient.newBuilder()
                 .setProtocol("grpc")
                 .setConnectionId(connection.id().toString())

@@ -13,7 +13,6 @@ import io.millrace.broker.rpc.call.Callers;
 import io.millrace.broker.rpc.call.Deadlines;
 import io.millrace.broker.rpc.fetch.DecodedWire;
 import io.millrace.broker.rpc.fetch.SearchFilter;
-import io.millrace.error.ErrorCode;
 import io.millrace.management.wire.SearchTotals;
 import io.millrace.management.wire.StoredMessages;
 import io.millrace.protocol.Faults;
@@ -113,7 +112,7 @@ record MessagePages(QueueCore queues, OperatorRequests routed, RecordDecoder dec
     }
 
     private BrowseQueueResponse atLeader(Named queue, BrowseQueueRequest request) {
-        BrowseQueueResponse page = routed.atLeader(
+        return routed.atLeader(
                 queue.topic(),
                 request.getPartition(),
                 QueueServiceGrpc.getBrowseQueueMethod(),
@@ -121,14 +120,6 @@ record MessagePages(QueueCore queues, OperatorRequests routed, RecordDecoder dec
                 own -> page(
                         MessageScan.atLeader(queues, queue, own.getPartition(), own.getView(), deadlines.ofCall()),
                         own));
-        if (page.getView() != request.getView() || page.hasSearched() != request.hasSearch()) {
-            throw Faults.failed(
-                    ErrorCode.UNSUPPORTED_VERSION,
-                    queue.queue().resource(),
-                    "The leader of partition " + request.getPartition()
-                            + " runs an older release, which cannot list these messages. Upgrade it first.");
-        }
-        return page;
     }
 
     private BrowseQueueResponse page(MessageScan scan, BrowseQueueRequest request) {

@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
  * Creates and deletes partitions, and sets their write modes, until the data shards match the metadata. For each {@linkplain Topic#isPending pending}
  * topic it runs an idempotent step in each of the topic's shards, and then confirms the change in the metadata.
  *
- * <p>The leader of the shard of partition 0 reconciles a topic, and the other brokers stand by. That leader may run an
- * earlier release, which reconciles only declared queues. So a broker takes over when its request has waited for half a
+ * <p>The leader of the shard of partition 0 reconciles a topic, and the other brokers stand by. That leader may be slow
+ * or cut off. So a broker takes over when its request has waited for half a
  * second, and the metadata's leader takes over topics that stay pending between two checks.
  *
  * <p>A broker that has started on a topic always continues to the confirmation, even if it loses leadership or another

@@ -13,7 +13,7 @@ import java.util.zip.CRC32C;
  * @param length of the payload in bytes
  * @param request number of a pull on its connection; the answer has the same number. In a ping: the sender's wall
  *     clock, or 0
- * @param term in a ping: the sender's steady clock, or 0. Earlier releases send 0 and ignore it
+ * @param term in a ping: the sender's steady clock, or 0
  * @param raftIndex in a ping: its {@link #intervalMillis}
  */
 public record FrameHeader(FrameKind kind, int length, long request, int shard, int crc, long term, long raftIndex) {
@@ -24,7 +24,7 @@ public record FrameHeader(FrameKind kind, int length, long request, int shard, i
         return new FrameHeader(FrameKind.PUSH, length, 0, id.shard(), crc, id.term(), id.raftIndex());
     }
 
-    /** @param crc of the payload according to its Raft entry, or 0. Earlier releases send 0 and ignore it */
+    /** @param crc of the payload according to its Raft entry, or 0 */
     public static FrameHeader pull(long request, PayloadId id, int crc) {
         return new FrameHeader(FrameKind.PULL, 0, request, id.shard(), crc, id.term(), id.raftIndex());
     }
@@ -47,7 +47,7 @@ public record FrameHeader(FrameKind kind, int length, long request, int shard, i
         return new FrameHeader(FrameKind.PING, 0, 0, 0, 0, 0, intervalMillis);
     }
 
-    /** Returns the interval at which the sender of a ping sends the next ones, or 0. Earlier releases send 0 and ignore it. */
+    /** Returns the interval at which the sender of a ping sends the next ones, or 0. */
     public long intervalMillis() {
         return raftIndex;
     }
