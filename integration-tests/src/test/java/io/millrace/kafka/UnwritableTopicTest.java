@@ -103,7 +103,7 @@ class UnwritableTopicTest {
         BatchHeader.writeOffsetAndEpoch(marker, 0, 520, 4);
         for (ByteBuffer batch : List.of(batch(500, "a"), batch(505, "b"), BatchFilter.gap(506, 519, 4), marker)) {
             core.appends()
-                    .mirrored(place, batch, place.status().logEnd(), 1, soon())
+                    .mirrored(place, batch, null, place.status().logEnd(), 1, soon())
                     .join();
         }
 
@@ -121,9 +121,9 @@ class UnwritableTopicTest {
         ByteBuffer damaged = batch(0, "v");
         damaged.put(damaged.limit() - 2, (byte) 'w');
 
-        assertFails(core.appends().mirrored(place, damaged, 0, 1, soon()), ErrorCode.CORRUPT_BATCH);
+        assertFails(core.appends().mirrored(place, damaged, null, 0, 1, soon()), ErrorCode.CORRUPT_BATCH);
         assertFails(
-                core.appends().mirrored(place, batch(0, "v".repeat(MAX_BATCH_BYTES)), 0, 1, soon()),
+                core.appends().mirrored(place, batch(0, "v".repeat(MAX_BATCH_BYTES)), null, 0, 1, soon()),
                 ErrorCode.BATCH_TOO_LARGE);
         assertThat(place.status().logEnd()).isZero();
     }

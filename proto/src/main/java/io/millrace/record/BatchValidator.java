@@ -78,8 +78,9 @@ public final class BatchValidator {
      *
      * @param min {@link Long#MAX_VALUE} if no record has a timestamp
      * @param max at least -1: the value that belongs in the header
+     * @param lateness the most by which a timestamp is below an earlier one of the batch, as an unsigned number
      */
-    public record Timestamps(long min, long max) {}
+    public record Timestamps(long min, long max, long lateness) {}
 
     /**
      * Checks that every reader can decode all records of a batch that passed {@link #verifyProduced}. It checks their
@@ -104,6 +105,7 @@ public final class BatchValidator {
             records.open(header, batch, batch.position());
             long min = Long.MAX_VALUE;
             long max = -1;
+            long lateness = 0;
             while (records.next()) {
                 if (schemaIds != null) {
                     schemaIds.add(records);
@@ -111,12 +113,14 @@ public final class BatchValidator {
                 long timestamp = records.timestamp();
                 if (timestamp > max) {
                     max = timestamp;
+                } else if (timestamp != -1 && Long.compareUnsigned(max - timestamp, lateness) > 0) {
+                    lateness = max - timestamp;
                 }
                 if (timestamp < min && timestamp != -1) {
                     min = timestamp;
                 }
             }
-            return new Timestamps(min, max);
+            return new Timestamps(min, max, lateness);
         }
     }
 

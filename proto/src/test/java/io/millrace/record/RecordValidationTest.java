@@ -100,7 +100,7 @@ class RecordValidationTest {
         byte[] records =
                 join(record(0, 0, 1, NO_HEADERS), record(1, 500, 1, NO_HEADERS), record(2, -86_400_000, 1, NO_HEADERS));
         ByteBuffer batch = RawBatches.of(codec, 3, records);
-        assertThat(validate(batch)).isEqualTo(new Timestamps(-86_400_000, 500));
+        assertThat(validate(batch)).isEqualTo(new Timestamps(-86_400_000, 500, 86_400_500));
         BatchHeader.writeMaxTimestamp(batch, 0, 500);
         assertThat(BatchValidator.verify(batch, 0).maxTimestamp()).isEqualTo(500);
     }

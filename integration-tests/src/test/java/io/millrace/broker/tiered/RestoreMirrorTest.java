@@ -146,6 +146,7 @@ class RestoreMirrorTest {
                 .mirrored(
                         place,
                         batch,
+                        null,
                         place.status().logEnd(),
                         place.topic().mode().version(),
                         deadlineNanos)

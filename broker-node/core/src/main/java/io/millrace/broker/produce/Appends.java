@@ -2,6 +2,7 @@ package io.millrace.broker.produce;
 
 import io.millrace.broker.access.Caller;
 import io.millrace.broker.cluster.FullDisks;
+import io.millrace.broker.metadata.image.Formats.Capability;
 import io.millrace.broker.metadata.image.SchemasTopic;
 import io.millrace.broker.metadata.image.ShardEntry;
 import io.millrace.broker.metadata.image.TopicConfig;
@@ -196,7 +197,9 @@ public record Appends(
         Function<NewBatch, NewBatch> inTransaction = checked -> {
             checkAcceptsTransactions(topics.effectiveConfig(received.place().topic()));
             ByteBuffer batch = BatchBuilder.inTransaction(checked.bytes(), producer.producerId(), producer.epoch());
-            return new NewBatch(received.place().id(), batch, NewBatch.ANY_END).in(transaction);
+            return new NewBatch(received.place().id(), batch, NewBatch.ANY_END)
+                    .in(transaction)
+                    .measured(checked.timestamps());
         };
         return inOrder(
                 order, received, () -> checkedHere(received, deadlineNanos).thenApply(inTransaction), deadlineNanos);
@@ -206,11 +209,17 @@ public record Appends(
      * Appends a batch that a link has copied, unchanged and at its own offset. The link has checked it with
      * {@link ReadableRecords}. Does not block. The future fails as that of {@link Shard#append(NewBatch, long)}.
      *
+     * @param timestamps as that check has returned them; null: the batch has no records
      * @param expectedEnd the log end after the previous batch, so that no batch passes one that has failed
      * @param version of the partition's write mode
      */
     public CompletableFuture<Appended> mirrored(
-            Place place, ByteBuffer batch, long expectedEnd, long version, long deadlineNanos) {
+            Place place,
+            ByteBuffer batch,
+            @Nullable Timestamps timestamps,
+            long expectedEnd,
+            long version,
+            long deadlineNanos) {
         try {
             int maxBytes = batchLimits.limits().maxBatchBytes();
             if (batch.remaining() > maxBytes) {
@@ -223,7 +232,7 @@ public record Appends(
             }
             requireSpace(place.shard().id(), place.resource(), batch.remaining());
             var unused = BatchValidator.verify(batch, batch.position());
-            NewBatch copy = new NewBatch(place.id(), batch, expectedEnd).mirrored(version);
+            NewBatch copy = measured(new NewBatch(place.id(), batch, expectedEnd).mirrored(version), timestamps);
             return named(place.shard().append(copy, deadlineNanos), List.of(place));
         } catch (FaultException | InvalidBatchException e) {
             return CompletableFuture.failedFuture(refusal(e, new Received(place, batch, expectedEnd)));
@@ -414,7 +423,9 @@ public record Appends(
         Timestamps timestamps = ReadableRecords.verify(batch, header, allowed, schemaIds);
         if (config.timestamps() == TopicConfig.Timestamps.LOG_APPEND_TIME) {
             batch = copy(batch);
-            BatchHeader.writeLogAppendTime(batch, 0, wallClock.millis());
+            long now = wallClock.millis();
+            BatchHeader.writeLogAppendTime(batch, 0, now);
+            timestamps = new Timestamps(now, now, 0);
         } else {
             received.timestamps()
                     .check(timestamps, wallClock.millis(), received.place().resource());
@@ -425,7 +436,13 @@ public record Appends(
             }
         }
         MessageIds ids = hasIds ? MessageIds.of(batch, TimeUnit.MILLISECONDS.toMicros(config.idWindowMillis())) : null;
-        return new NewBatch(received.place().id(), batch, received.expectedEnd(), ids, received.anyFirstSequence());
+        return measured(
+                new NewBatch(received.place().id(), batch, received.expectedEnd(), ids, received.anyFirstSequence()),
+                timestamps);
+    }
+
+    private NewBatch measured(NewBatch batch, @Nullable Timestamps timestamps) {
+        return partitions.image().has(Capability.TIME_ORDER) ? batch.measured(timestamps) : batch;
     }
 
     /** Throws STORAGE_FULL unless this broker and a majority of a shard's replicas have space for more records. */

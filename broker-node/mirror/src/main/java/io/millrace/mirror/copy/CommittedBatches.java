@@ -7,6 +7,7 @@ import io.millrace.mirror.source.SourceReader.Fetched;
 import io.millrace.record.BatchFilter;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchValidator;
+import io.millrace.record.BatchValidator.Timestamps;
 import io.millrace.record.DecodeLimits;
 import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.extent.Decompression;
@@ -34,7 +35,13 @@ record CommittedBatches(
     /** The length of a batch follows its base offset, and counts the bytes after these two fields. */
     private static final int PREFIX_BYTES = Long.BYTES + Integer.BYTES;
 
-    record Batch(BatchHeader header, ByteBuffer bytes) {
+    /** @param timestamps null until the records are validated */
+    record Batch(
+            BatchHeader header, ByteBuffer bytes, @Nullable Timestamps timestamps) {
+        Batch(BatchHeader header, ByteBuffer bytes) {
+            this(header, bytes, null);
+        }
+
         static Batch gap(long baseOffset, long lastOffset, int epoch) {
             ByteBuffer bytes = BatchFilter.gap(baseOffset, lastOffset, epoch);
             return new Batch(BatchHeader.read(bytes, 0), bytes);
@@ -79,17 +86,16 @@ record CommittedBatches(
     /** Also corrects the maximum timestamp, which a search by time relies on. Some clients leave it out. */
     private static Batch validated(Batch batch) {
         BatchHeader header = batch.header();
-        long maxTimestamp = Decompression.streamed(
-                        batch.bytes(), limits -> ReadableRecords.verify(batch.bytes(), header, limits))
-                .max();
-        if (header.recordCount() == 0 || header.isLogAppendTime() || maxTimestamp == header.maxTimestamp()) {
-            return batch;
+        Timestamps timestamps =
+                Decompression.streamed(batch.bytes(), limits -> ReadableRecords.verify(batch.bytes(), header, limits));
+        if (header.recordCount() == 0 || header.isLogAppendTime() || timestamps.max() == header.maxTimestamp()) {
+            return new Batch(header, batch.bytes(), timestamps);
         }
         ByteBuffer bytes = ByteBuffer.allocate(header.sizeInBytes())
                 .put(batch.bytes().duplicate())
                 .flip();
-        BatchHeader.writeMaxTimestamp(bytes, 0, maxTimestamp);
-        return new Batch(BatchHeader.read(bytes, 0), bytes);
+        BatchHeader.writeMaxTimestamp(bytes, 0, timestamps.max());
+        return new Batch(BatchHeader.read(bytes, 0), bytes, timestamps);
     }
 
     long sizeInBytes() {

@@ -78,7 +78,7 @@ record ShardPartition(Place place, long version, Appends appends, Tenant tenant)
             long deadlineNanos = deadlineNanos();
             long end = expectedEnd;
             for (Batch batch : batches) {
-                results.add(appends.mirrored(place, batch.bytes(), end, version, deadlineNanos));
+                results.add(appends.mirrored(place, batch.bytes(), batch.timestamps(), end, version, deadlineNanos));
                 end = batch.header().lastOffset() + 1;
             }
         } catch (FaultException e) {

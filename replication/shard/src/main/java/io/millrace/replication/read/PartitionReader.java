@@ -2,6 +2,7 @@ package io.millrace.replication.read;
 
 import io.millrace.error.ErrorCode;
 import io.millrace.error.Fault;
+import io.millrace.error.FaultException;
 import io.millrace.record.BatchHeader;
 import io.millrace.record.BatchReader;
 import io.millrace.record.DecodeLimits;
@@ -9,6 +10,7 @@ import io.millrace.record.InvalidBatchException;
 import io.millrace.replication.Isolation;
 import io.millrace.replication.OffsetAtTime;
 import io.millrace.replication.ReadBatches;
+import io.millrace.replication.TimeBounds;
 import io.millrace.replication.apply.NewestExtents;
 import io.millrace.replication.apply.PartitionTable;
 import io.millrace.replication.extent.BlockPendingException;
@@ -24,6 +26,7 @@ import io.millrace.replication.read.SelectedExtents.Sources;
 import io.millrace.replication.state.EpochStart;
 import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.PartitionId;
+import io.millrace.replication.state.ShardCommand.TrimPartition;
 import io.millrace.replication.state.row.AbortedRows;
 import io.millrace.replication.state.row.EpochRow;
 import io.millrace.replication.state.row.PartitionRow;
@@ -202,6 +205,33 @@ public final class PartitionReader {
         return withPartition(id, snapshot -> snapshot.offered().atTime(timestampMillis));
     }
 
+    /** @param first the result of {@link #offsetAtTime} */
+    public TimeBounds timeBounds(PartitionId id, long timestampMillis, long first) {
+        return withPartition(id, snapshot -> snapshot.offered().bounds(timestampMillis, first));
+    }
+
+    /**
+     * Adds the highest deleted timestamp to a trim that ends inside an extent, so that the retained records of that extent
+     * do not count as deleted. If they cannot be read, the trim is returned as it is. Faults: SHARD_UNAVAILABLE while an
+     * offloaded block is being loaded.
+     */
+    public TrimPartition dated(TrimPartition trim) {
+        Partition partition = table.get(trim.partition());
+        // Only a time order proves that the cluster's formats have the field. A link must not wait for a block.
+        if (partition == null || partition.times() == null || partition.write().isMirror()) {
+            return trim;
+        }
+        try {
+            return withPartition(trim.partition(), snapshot -> snapshot.dated(trim));
+        } catch (FaultException e) {
+            BlockPendingException pending = BlockPendingException.of(e);
+            if (pending != null && !pending.isOutage()) {
+                throw e;
+            }
+            return trim;
+        }
+    }
+
     /**
      * Calls a read, and repeats it if a segment file was deleted in the meantime. That happens if the file is deleted
      * after the index was read: the rows have moved or were deleted. A file is deleted only after its rows were moved
@@ -332,22 +362,60 @@ public final class PartitionReader {
             return new OffsetAtTime(partition.logEnd(), -1, -1);
         }
 
-        private @Nullable OffsetAtTime find(ExtentRow row, long timestamp) {
-            if (!row.isOffloaded()) {
-                return find(new ExtentReader(source, row, epochs), row, timestamp);
-            }
-            ExtentReader reader = new ExtentReader(offloaded.bytes(row), row, epochs);
-            offloaded.source().release(row);
-            return find(reader, row, timestamp);
+        TimeBounds bounds(long timestamp, long first) {
+            return new TimeSearch(rows, partition, timestamp, first).bounds();
         }
 
-        private @Nullable OffsetAtTime find(ExtentReader reader, ExtentRow row, long timestamp) {
+        TrimPartition dated(TrimPartition trim) {
+            long start = trim.logStart();
+            ExtentRow row = start <= partition.logStart() ? null : ExtentRows.last(rows, partition.handle(), start - 1);
+            if (row == null || row.lastOffset() < start) {
+                return trim;
+            }
+            ExtentRow before =
+                    row.baseOffset() == 0 ? null : ExtentRows.last(rows, partition.handle(), row.baseOffset() - 1);
+            long[] highest = {before == null ? -1 : before.maxTimestamp()};
+            var unused = visit(row, row.baseOffset(), batch -> {
+                highest[0] = Math.max(highest[0], highestBelow(batch, start));
+                return BatchHeader.read(batch, 0).lastOffset() >= start ? batch : null;
+            });
+            return new TrimPartition(trim.partition(), start, trim.mirrorVersion(), highest[0]);
+        }
+
+        private long highestBelow(ByteBuffer batch, long offset) {
+            BatchHeader header = BatchHeader.read(batch, 0);
+            if (header.lastOffset() < offset) {
+                return header.maxTimestamp();
+            }
             try {
-                Place place = reader.find(reader.start(), Math.max(row.baseOffset(), partition.logStart()));
+                return Decompression.streamed(batch, limits -> {
+                    try (BatchReader records = new BatchReader(limits)) {
+                        records.open(batch, 0);
+                        long highest = -1;
+                        while (records.next() && records.offset() < offset) {
+                            highest = Math.max(highest, records.timestamp());
+                        }
+                        return highest;
+                    }
+                });
+            } catch (InvalidBatchException e) {
+                return header.maxTimestamp();
+            }
+        }
+
+        private @Nullable OffsetAtTime find(ExtentRow row, long timestamp) {
+            return visit(row, Math.max(row.baseOffset(), partition.logStart()), batch -> find(batch, timestamp));
+        }
+
+        /** Passes the batches of an extent from an offset on to a visitor, and returns its first result. */
+        private <T> @Nullable T visit(ExtentRow row, long offset, Function<ByteBuffer, @Nullable T> visitor) {
+            ExtentReader reader = reader(row);
+            try {
+                Place place = reader.find(reader.start(), offset);
                 while (!reader.isEnd(place)) {
                     ByteBuffer batch = ByteBuffer.allocate(reader.sizeAt(place));
                     Place after = reader.read(place, batch);
-                    OffsetAtTime found = find(batch.flip(), timestamp);
+                    T found = visitor.apply(batch.flip());
                     if (found != null) {
                         return found;
                     }
@@ -357,6 +425,15 @@ public final class PartitionReader {
             } catch (DamageException e) {
                 throw damaged(e.damage()).asException();
             }
+        }
+
+        private ExtentReader reader(ExtentRow row) {
+            if (!row.isOffloaded()) {
+                return new ExtentReader(source, row, epochs);
+            }
+            ExtentReader reader = new ExtentReader(offloaded.bytes(row), row, epochs);
+            offloaded.source().release(row);
+            return reader;
         }
 
         private @Nullable OffsetAtTime find(ByteBuffer batch, long timestamp) {

@@ -15,6 +15,7 @@ import io.millrace.replication.ReplicatedLog;
 import io.millrace.replication.ReplicatedMachine;
 import io.millrace.replication.ShardConfig;
 import io.millrace.replication.ShardListener;
+import io.millrace.replication.TimeBounds;
 import io.millrace.replication.TopicStatus;
 import io.millrace.replication.apply.ExtentRemovals;
 import io.millrace.replication.apply.LeaseTimes;
@@ -364,7 +365,9 @@ public final class Shard implements AutoCloseable {
     public <R extends CommandResult> CompletableFuture<CommandOutcome<R>> execute(
             ShardCommand<R> command, long deadlineNanos) {
         return propose(
-                        command instanceof TrimPartition trim ? starts.part(trim, Expiry.EXTENTS_AT_ONCE) : command,
+                        command instanceof TrimPartition trim
+                                ? reading(() -> reader.dated(starts.part(trim, Expiry.EXTENTS_AT_ONCE)))
+                                : command,
                         deadlineNanos)
                 .thenApply(CommandOutcome::new);
     }
@@ -573,6 +576,11 @@ public final class Shard implements AutoCloseable {
     /** As {@link #offsetAtTime}, but fails as a read does if it needs an offloaded block that is not loaded. */
     public OffsetAtTime tryOffsetAtTime(PartitionId partition, long timestampMillis) {
         return repairing(partition, () -> reader.offsetAtTime(partition, timestampMillis));
+    }
+
+    /** Returns the bounds of a time, whose first record {@link #offsetAtTime} has found. Faults: UNKNOWN_PARTITION. */
+    public TimeBounds timeBounds(PartitionId partition, long timestampMillis, long first) {
+        return reading(() -> reader.timeBounds(partition, timestampMillis, first));
     }
 
     /** Returns the result of {@link ProducerExpiry#next} for the applied state. Any thread. */

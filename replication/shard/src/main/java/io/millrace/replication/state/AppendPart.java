@@ -1,6 +1,7 @@
 package io.millrace.replication.state;
 
 import io.millrace.record.BatchHeader;
+import io.millrace.record.BatchValidator.Timestamps;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param coordinatorEpoch always 0: the transaction coordinator has no epoch
  * @param mirrored a link has copied the batch. It may skip offsets, and changes no state of producers or transactions
  * @param transaction null: the batch belongs to no transaction
+ * @param latenessBits see {@link TimeOrder#latenessBits}, or {@link TimeOrder#UNMEASURED}
  */
 public record AppendPart(
         int partition,
@@ -32,7 +34,8 @@ public record AppendPart(
         int leaderEpoch,
         int coordinatorEpoch,
         boolean mirrored,
-        @Nullable InTransaction transaction) {
+        @Nullable InTransaction transaction,
+        int latenessBits) {
     private static final int TRANSACTIONAL = 0x10;
     private static final int CONTROL = 0x20;
 
@@ -71,19 +74,27 @@ public record AppendPart(
                 leaderEpoch,
                 0,
                 mirrored,
-                null);
+                null,
+                TimeOrder.UNMEASURED);
     }
 
     /** Returns the part with facts after the batch. */
     public AppendPart withFacts(int bytes) {
-        return with(bytes, transaction);
+        return with(bytes, transaction, latenessBits);
     }
 
     public AppendPart in(InTransaction owner) {
-        return with(factsLength, owner);
+        return with(factsLength, owner, latenessBits);
     }
 
-    private AppendPart with(int bytes, @Nullable InTransaction owner) {
+    /** Returns the part with the lateness of its records in a partition. Null timestamps were not measured. */
+    public AppendPart measured(@Nullable Timestamps timestamps, Partition before) {
+        return timestamps == null
+                ? this
+                : with(factsLength, transaction, TimeOrder.latenessBits(timestamps, before.maxTimestamp()));
+    }
+
+    private AppendPart with(int bytes, @Nullable InTransaction owner, int lateness) {
         return new AppendPart(
                 partition,
                 baseOffset,
@@ -100,7 +111,8 @@ public record AppendPart(
                 leaderEpoch,
                 coordinatorEpoch,
                 mirrored,
-                owner);
+                owner,
+                lateness);
     }
 
     public long lastOffset() {

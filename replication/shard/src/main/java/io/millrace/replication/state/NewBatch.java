@@ -1,6 +1,7 @@
 package io.millrace.replication.state;
 
 import io.millrace.record.BatchHeader;
+import io.millrace.record.BatchValidator.Timestamps;
 import io.millrace.replication.state.mode.WriteState;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param transaction which its coordinator has confirmed; null: the batch is not transactional
  * @param mirrorVersion the version of the write mode under which a link has copied the batch, which then keeps its offset
  *     and leader epoch; {@link WriteState#LOCAL}: a client of this cluster wrote it
+ * @param timestamps of the records, for the partition's {@link TimeOrder}; null if the cluster's formats have none
  */
 public record NewBatch(
         PartitionId partition,
@@ -24,7 +26,8 @@ public record NewBatch(
         @Nullable MessageIds ids,
         boolean anyFirstSequence,
         @Nullable TransactionTag transaction,
-        long mirrorVersion) {
+        long mirrorVersion,
+        @Nullable Timestamps timestamps) {
     public static final long ANY_END = -1;
 
     /** @throws IllegalArgumentException if the buffer contains anything but one batch */
@@ -42,7 +45,8 @@ public record NewBatch(
                 ids,
                 anyFirstSequence,
                 null,
-                WriteState.LOCAL);
+                WriteState.LOCAL,
+                null);
         if (header.sizeInBytes() != bytes.remaining()) {
             throw new IllegalArgumentException("the batch has " + header.sizeInBytes()
                     + " bytes according to its header, but its buffer has " + bytes.remaining());
@@ -55,11 +59,18 @@ public record NewBatch(
 
     /** Returns the batch with other message ids; null: none. */
     public NewBatch with(@Nullable MessageIds next) {
-        return new NewBatch(partition, header, bytes, expectedEnd, next, anyFirstSequence, transaction, mirrorVersion);
+        return new NewBatch(
+                partition, header, bytes, expectedEnd, next, anyFirstSequence, transaction, mirrorVersion, timestamps);
     }
 
     public NewBatch in(TransactionTag owner) {
-        return new NewBatch(partition, header, bytes, expectedEnd, ids, anyFirstSequence, owner, mirrorVersion);
+        return new NewBatch(
+                partition, header, bytes, expectedEnd, ids, anyFirstSequence, owner, mirrorVersion, timestamps);
+    }
+
+    public NewBatch measured(@Nullable Timestamps times) {
+        return new NewBatch(
+                partition, header, bytes, expectedEnd, ids, anyFirstSequence, transaction, mirrorVersion, times);
     }
 
     /** Returns the batch as a link's copy, under a version of the partition's write mode. */
@@ -67,7 +78,7 @@ public record NewBatch(
         if (version == WriteState.LOCAL) {
             throw new IllegalArgumentException("a mirrored batch needs the version of its partition's write mode");
         }
-        return new NewBatch(partition, header, bytes, expectedEnd, null, false, null, version);
+        return new NewBatch(partition, header, bytes, expectedEnd, null, false, null, version, timestamps);
     }
 
     public boolean isMirrored() {

@@ -1,6 +1,7 @@
 package io.millrace.replication.state;
 
 import io.millrace.replication.state.mode.WriteState;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A partition as stored in its row.
@@ -17,6 +18,7 @@ import io.millrace.replication.state.mode.WriteState;
  *     that were deleted since
  * @param checksumFrom first offset that the checksum covers. It is above {@code firstOffset} only if a version that
  *     stored no checksum wrote the partition
+ * @param times null until the first batch with measured timestamps is appended, which needs formats 5
  */
 public record Partition(
         PartitionId id,
@@ -33,7 +35,8 @@ public record Partition(
         long checksum,
         long checksumFrom,
         MarkerBounds markers,
-        WriteState write) {
+        WriteState write,
+        @Nullable TimeOrder times) {
 
     /** Creates a partition in its state before the first write. */
     public static Partition fresh(ShardCommand.NewPartition made, int handle) {
@@ -53,7 +56,8 @@ public record Partition(
                 RollingChecksum.START,
                 first,
                 MarkerBounds.NONE,
-                WriteState.of(made.mode(), made.modeVersion()));
+                WriteState.of(made.mode(), made.modeVersion()),
+                null);
     }
 
     /** Returns the leader epoch of records that are written in a Raft term. */
@@ -110,6 +114,10 @@ public record Partition(
         return copy().write(next).build();
     }
 
+    public Partition with(TimeOrder next) {
+        return copy().times(next).build();
+    }
+
     public Partition withLastStableOffset(long offset) {
         return copy().lastStableOffset(offset).build();
     }
@@ -139,7 +147,17 @@ public record Partition(
                 part.isMarker()
                         ? markers.after(part.baseOffset(), transaction != null && transaction.aborts())
                         : markers,
-                write);
+                write,
+                timesAfter(part));
+    }
+
+    private @Nullable TimeOrder timesAfter(AppendPart part) {
+        if (times != null) {
+            return times.after(part);
+        }
+        return part.latenessBits() == TimeOrder.UNMEASURED
+                ? null
+                : TimeOrder.unmeasured(logStart, logEnd).after(part);
     }
 
     /**
@@ -171,6 +189,7 @@ public record Partition(
         private long records = Partition.this.records;
         private long bytes = Partition.this.bytes;
         private WriteState write = Partition.this.write;
+        private @Nullable TimeOrder times = Partition.this.times;
 
         Builder id(PartitionId value) {
             id = value;
@@ -212,6 +231,11 @@ public record Partition(
             return this;
         }
 
+        Builder times(TimeOrder value) {
+            times = value;
+            return this;
+        }
+
         Partition build() {
             return new Partition(
                     id,
@@ -228,7 +252,8 @@ public record Partition(
                     checksum,
                     checksumFrom,
                     markers,
-                    write);
+                    write,
+                    times);
         }
     }
 }

@@ -122,9 +122,18 @@ public sealed interface ShardCommand<R extends CommandResult> {
      *
      * @param mirrorVersion the version of the write mode that the link has read; {@link WriteState#LOCAL}: the command
      *     is not from a link
+     * @param highestDeleted the highest timestamp below the new log start, which only the leader sets; null: the running
+     *     maximum of the last extent that loses records
      */
-    record TrimPartition(PartitionId partition, long logStart, long mirrorVersion)
-            implements ShardCommand<PartitionTrimmed> {
+    record TrimPartition(
+            PartitionId partition,
+            long logStart,
+            long mirrorVersion,
+            @Nullable Long highestDeleted) implements ShardCommand<PartitionTrimmed> {
+        public TrimPartition(PartitionId partition, long logStart, long mirrorVersion) {
+            this(partition, logStart, mirrorVersion, null);
+        }
+
         public TrimPartition(PartitionId partition, long logStart) {
             this(partition, logStart, WriteState.LOCAL);
         }

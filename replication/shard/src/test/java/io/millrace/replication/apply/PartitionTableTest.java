@@ -98,6 +98,7 @@ class PartitionTableTest {
                 before.checksum(),
                 before.checksumFrom(),
                 before.markers(),
-                WriteState.INITIAL);
+                WriteState.INITIAL,
+                null);
     }
 }

@@ -65,7 +65,8 @@ class FormatsTest {
             -77,
             100,
             Partition.MarkerBounds.NONE,
-            WriteState.INITIAL);
+            WriteState.INITIAL,
+            null);
     /** As version 1 had it: the checksum begins where the row ends. */
     private static final Partition PARTITION_1 = new Partition(
             Histories.partition(3),
@@ -82,7 +83,8 @@ class FormatsTest {
             RollingChecksum.START,
             120,
             Partition.MarkerBounds.NONE,
-            WriteState.INITIAL);
+            WriteState.INITIAL,
+            null);
 
     private static final Producer PRODUCER = new Producer(
             (short) 3, 0, -1, List.of(new Producer.Batch(0, 4, 100, 77), new Producer.Batch(5, 5, 105, 88)));
@@ -118,7 +120,8 @@ class FormatsTest {
                     17,
                     0,
                     true,
-                    null)),
+                    null,
+                    TimeOrder.UNMEASURED)),
             List.of(
                     new ShardCommand.CreatePartitions(
                             List.of(new ShardCommand.NewPartition(Histories.partition(2), 5, 100))),

@@ -65,7 +65,8 @@ public final class Histories {
                 null,
                 false,
                 null,
-                WriteState.LOCAL);
+                WriteState.LOCAL,
+                null);
     }
 
     /** Applies an entry whose payload lies at the start of a file that is named after the index. */

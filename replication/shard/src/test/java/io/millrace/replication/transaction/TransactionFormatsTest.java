@@ -141,7 +141,22 @@ class TransactionFormatsTest {
         assertThat(OpenRows.get(rows, 1, 7)).isEqualTo(open);
         AbortedRows.put(rows, 1, new AbortedRanges.Range(7, 10, 16), 17);
         Partition partition = new Partition(
-                P0, 1, 0, 0, 2, 21, 20, 19, 900, 3, 1000, -77, 0, new MarkerBounds(18, 19, 17), WriteState.INITIAL);
+                P0,
+                1,
+                0,
+                0,
+                2,
+                21,
+                20,
+                19,
+                900,
+                3,
+                1000,
+                -77,
+                0,
+                new MarkerBounds(18, 19, 17),
+                WriteState.INITIAL,
+                null);
         PartitionRow.put(rows, partition);
         assertThat(PartitionRow.get(rows, 1)).isEqualTo(partition);
         Position position = new Position(

@@ -29,6 +29,9 @@ public final class Formats {
 
     /** A change of what is stored, with the first formats that have it. Writers check it with {@link ClusterImage#has}. */
     public enum Capability {
+        /** A partition stores how late its records are, and the highest timestamp that it has deleted. */
+        TIME_ORDER(5),
+
         /** The deletion of a user is remembered. */
         DELETED_USERS(3);
 

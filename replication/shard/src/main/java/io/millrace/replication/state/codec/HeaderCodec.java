@@ -5,6 +5,7 @@ import io.millrace.protocol.UnknownFields;
 import io.millrace.replication.state.AppendPart;
 import io.millrace.replication.state.EntryHeader;
 import io.millrace.replication.state.ShardCommand;
+import io.millrace.replication.state.TimeOrder;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.command.CommandTypes;
 import java.util.ArrayList;
@@ -66,6 +67,9 @@ public final class HeaderCodec {
                     .setId(transaction.id())
                     .setAborts(transaction.aborts());
         }
+        if (part.latenessBits() != TimeOrder.UNMEASURED) {
+            out.setLatenessBits(part.latenessBits());
+        }
         return out.setPartition(part.partition())
                 .setBaseOffset(part.baseOffset())
                 .setLastOffsetDelta(part.lastOffsetDelta())
@@ -90,6 +94,7 @@ public final class HeaderCodec {
                 || part.getBaseOffset() < 0
                 || part.getLastOffsetDelta() < 0
                 || part.getRecordCount() < 0
+                || Integer.toUnsignedLong(part.getLatenessBits()) > TimeOrder.MAX_BITS
                 || part.getLength() <= 0) {
             throw new UnknownEntryException(
                     "the entry has an invalid batch header for partition " + part.getPartition());
@@ -114,6 +119,7 @@ public final class HeaderCodec {
                 part.hasTransaction()
                         ? new AppendPart.InTransaction(
                                 transaction.getNumber(), transaction.getId(), transaction.getAborts())
-                        : null);
+                        : null,
+                part.hasLatenessBits() ? part.getLatenessBits() : TimeOrder.UNMEASURED);
     }
 }

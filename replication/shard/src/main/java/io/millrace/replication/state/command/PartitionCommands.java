@@ -22,6 +22,7 @@ import io.millrace.replication.state.ShardCommand.PartitionsDropped;
 import io.millrace.replication.state.ShardCommand.ProducerKey;
 import io.millrace.replication.state.ShardCommand.ProducersExpired;
 import io.millrace.replication.state.ShardCommand.TrimPartition;
+import io.millrace.replication.state.TimeOrder;
 import io.millrace.replication.state.UnknownEntryException;
 import io.millrace.replication.state.mirror.WriteRefusals;
 import io.millrace.replication.state.mode.WriteState;
@@ -33,9 +34,11 @@ import io.millrace.replication.state.row.PartitionRow;
 import io.millrace.replication.state.row.ProducerRow;
 import io.millrace.replication.state.row.ShardRow;
 import io.millrace.storage.Rows;
+import io.millrace.storage.index.ExtentRow;
 import io.millrace.storage.index.ExtentRows;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Commands about partitions and their producers. */
 final class PartitionCommands {
@@ -72,11 +75,12 @@ final class PartitionCommands {
             CommandType.of(
                             TrimPartition.class,
                             wire -> wire.getTrimPartitionBuilder(),
-                            (c, out) -> out.setPartition(wire(c.partition()))
-                                    .setLogStart(c.logStart())
-                                    .setMirrorVersion(c.mirrorVersion()),
+                            PartitionCommands::encodeTrim,
                             in -> new TrimPartition(
-                                    partition(in.getPartition()), in.getLogStart(), in.getMirrorVersion()),
+                                    partition(in.getPartition()),
+                                    in.getLogStart(),
+                                    in.getMirrorVersion(),
+                                    in.hasHighestDeleted() ? in.getHighestDeleted() : null),
                             PartitionCommands::trim)
                     .forwarded(
                             wire -> wire.getPartitionTrimmedBuilder(),
@@ -164,12 +168,27 @@ final class PartitionCommands {
             return new PartitionTrimmed(partition.logStart(), 0, 0);
         }
         int handle = partition.handle();
+        Partition dated = withDeletedTimes(partition, command, ExtentRows.last(rows, handle, start - 1));
         ExtentRows.Dropped dropped = ExtentRows.dropBelow(rows, handle, partition.logStart(), start, Integer.MAX_VALUE);
         BlockRows.trimmed(rows, partition, start, dropped);
         EpochRow.trim(rows, handle, start);
         AbortedRows.delete(rows, partition, partition.logStart(), start);
-        PartitionRow.put(rows, partition.without(start, dropped.records(), dropped.batchBytes()));
+        PartitionRow.put(rows, dated.without(start, dropped.records(), dropped.batchBytes()));
         return new PartitionTrimmed(start, dropped.records(), dropped.bytes());
+    }
+
+    /** @param last the last extent that loses records */
+    private static Partition withDeletedTimes(Partition partition, TrimPartition command, @Nullable ExtentRow last) {
+        TimeOrder times = partition.times();
+        if (times == null) {
+            return partition;
+        }
+        Long measured = command.highestDeleted();
+        long highest = measured != null ? measured : last == null ? -1 : last.maxTimestamp();
+        // A running maximum covers all earlier records, but not those that the source of a mirror had already deleted.
+        boolean coversAll =
+                !partition.write().isMirror() && (times.coversAllDeleted() || (measured == null && last != null));
+        return partition.with(times.trimmed(command.logStart(), highest, coversAll));
     }
 
     private static CommandResult expireProducers(ExpireProducers command, Rows rows) {
@@ -193,6 +212,15 @@ final class PartitionCommands {
                     .setFirstOffset(one.firstOffset())
                     .setWriteModeValue(one.mode().number())
                     .setModeVersion(one.modeVersion());
+        }
+    }
+
+    private static void encodeTrim(TrimPartition command, io.millrace.internal.v1.TrimPartition.Builder out) {
+        out.setPartition(wire(command.partition()))
+                .setLogStart(command.logStart())
+                .setMirrorVersion(command.mirrorVersion());
+        if (command.highestDeleted() != null) {
+            out.setHighestDeleted(command.highestDeleted());
         }
     }
 

@@ -4,6 +4,7 @@ import io.millrace.replication.state.Partition;
 import io.millrace.replication.state.Partition.MarkerBounds;
 import io.millrace.replication.state.PartitionId;
 import io.millrace.replication.state.RollingChecksum;
+import io.millrace.replication.state.TimeOrder;
 import io.millrace.replication.state.mode.WriteMode;
 import io.millrace.replication.state.mode.WriteState;
 import io.millrace.storage.Family;
@@ -22,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * checksum; when such a row is written again, its checksum begins at the log end. Version 3 adds the three offsets of
  * {@link MarkerBounds}, i64 each. Only a partition that has had a marker uses it. Version 4
  * (formats 3) also adds the {@link WriteState}: mode u8, version and promotion offset i64. Only a partition that has been
- * read-only or a mirror uses it.
+ * read-only or a mirror uses it. Version 5 (formats 5) also adds the {@link TimeOrder}: highest deleted timestamp i64,
+ * whether it covers all deleted records u8, the number of steps u8, and for each step its end i64 and bits u8.
  *
  * <p>Lookup, version 1: {@code 'I' topic 16 B, number i32} → handle u32.
  */
@@ -36,6 +38,9 @@ public final class PartitionRow {
     private static final int SIZE_WITH_MARKERS = SIZE + 3 * 8;
     private static final byte VERSION_WITH_MODE = 4;
     private static final int SIZE_WITH_MODE = SIZE_WITH_MARKERS + 1 + 2 * 8;
+    private static final byte VERSION_WITH_TIMES = 5;
+    private static final int SIZE_WITH_TIMES = SIZE_WITH_MODE + 8 + 2;
+    private static final int STEP_SIZE = 8 + 1;
 
     private PartitionRow() {}
 
@@ -108,8 +113,12 @@ public final class PartitionRow {
     public static byte[] encode(Partition partition) {
         MarkerBounds markers = partition.markers();
         WriteState write = partition.write();
-        byte version = !write.isInitial() ? VERSION_WITH_MODE : markers.end() > 0 ? VERSION_WITH_MARKERS : VERSION;
-        ByteBuffer out = RowBytes.value(version, size(version));
+        TimeOrder times = partition.times();
+        byte version = times != null
+                ? VERSION_WITH_TIMES
+                : !write.isInitial() ? VERSION_WITH_MODE : markers.end() > 0 ? VERSION_WITH_MARKERS : VERSION;
+        ByteBuffer out = RowBytes.value(
+                version, size(version) + (times == null ? 0 : times.steps().size() * STEP_SIZE));
         RowBytes.put(out, partition.id().topic());
         out.putInt(partition.id().number())
                 .putInt(partition.epochBase())
@@ -129,11 +138,17 @@ public final class PartitionRow {
         if (version >= VERSION_WITH_MODE) {
             out.put((byte) write.mode().number()).putLong(write.version()).putLong(write.promotionOffset());
         }
+        if (times != null) {
+            out.putLong(times.highestDeleted()).put((byte) (times.coversAllDeleted() ? 1 : 0));
+            out.put((byte) times.steps().size());
+            times.steps().forEach(step -> out.putLong(step.end()).put((byte) step.bits()));
+        }
         return RowBytes.bytes(out);
     }
 
     private static int size(byte version) {
         return switch (version) {
+            case VERSION_WITH_TIMES -> SIZE_WITH_TIMES;
             case VERSION_WITH_MODE -> SIZE_WITH_MODE;
             case VERSION_WITH_MARKERS -> SIZE_WITH_MARKERS;
             case VERSION -> SIZE;
@@ -142,10 +157,11 @@ public final class PartitionRow {
     }
 
     public static Partition decode(int handle, byte[] value) {
-        ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_MODE, "partitions", value);
+        ByteBuffer in = RowBytes.openUpTo(VERSION_WITH_TIMES, "partitions", value);
         boolean hasChecksum = value[0] >= VERSION;
         boolean hasMarkers = value[0] >= VERSION_WITH_MARKERS;
-        if (in.remaining() != size(value[0])) {
+        boolean hasTimes = value[0] >= VERSION_WITH_TIMES;
+        if (hasTimes ? in.remaining() < SIZE_WITH_TIMES : in.remaining() != size(value[0])) {
             throw RowBytes.corrupt("partitions");
         }
         UUID topic = RowBytes.uuid(in);
@@ -172,7 +188,18 @@ public final class PartitionRow {
                 hasChecksum ? in.getLong() : RollingChecksum.START,
                 hasChecksum ? in.getLong() : logEnd,
                 hasMarkers ? new MarkerBounds(in.getLong(), in.getLong(), in.getLong()) : MarkerBounds.NONE,
-                value[0] >= VERSION_WITH_MODE ? writeState(in) : WriteState.INITIAL);
+                value[0] >= VERSION_WITH_MODE ? writeState(in) : WriteState.INITIAL,
+                hasTimes ? RowBytes.rest(in, "partitions", PartitionRow::times) : null);
+    }
+
+    private static TimeOrder times(ByteBuffer in) {
+        long highestDeleted = in.getLong();
+        boolean coversAllDeleted = in.get() != 0;
+        TimeOrder.Step[] steps = new TimeOrder.Step[Byte.toUnsignedInt(in.get())];
+        for (int i = 0; i < steps.length; i++) {
+            steps[i] = new TimeOrder.Step(in.getLong(), in.get());
+        }
+        return new TimeOrder(List.of(steps), highestDeleted, coversAllDeleted);
     }
 
     private static WriteState writeState(ByteBuffer in) {

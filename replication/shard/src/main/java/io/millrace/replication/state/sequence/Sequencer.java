@@ -151,7 +151,8 @@ public final class Sequencer {
         if (batch.lastOffsetDelta() > Long.MAX_VALUE - 1 - partition.logEnd()) {
             return new Rejected(ErrorCode.INVALID_BATCH, "the partition has run out of offsets");
         }
-        AppendPart part = AppendPart.of(batch, partition.handle(), partition.logEnd(), partition.leaderEpochIn(term));
+        AppendPart part = AppendPart.of(batch, partition.handle(), partition.logEnd(), partition.leaderEpochIn(term))
+                .measured(wanted.timestamps(), partition);
         Known producer = part.isIdempotent() ? known(part) : null;
         Assignment refused = producer == null ? null : judge(part, partition, producer, wanted.anyFirstSequence());
         if (partition.write().mode() != WriteMode.WRITABLE && !(refused instanceof Duplicate)) {
@@ -203,7 +204,8 @@ public final class Sequencer {
                     "the batch has leader epoch " + epoch + ", and must wait until the mirror's epoch base "
                             + partition.epochBase() + " has been raised above it");
         }
-        AppendPart part = AppendPart.ofMirrored(batch, partition.handle(), epoch);
+        AppendPart part =
+                AppendPart.ofMirrored(batch, partition.handle(), epoch).measured(wanted.timestamps(), partition);
         partitions.put(partition.handle(), partition.after(part), entry);
         return new Assigned(part, true);
     }

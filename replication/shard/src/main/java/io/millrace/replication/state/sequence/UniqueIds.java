@@ -130,7 +130,9 @@ public final class UniqueIds {
                 == own.values().stream().filter(repeated::containsKey).count();
         MessageIds stored = isEmpty ? null : ids.without(repeated::containsKey);
         return new Fresh(
-                new NewBatch(batch.partition(), left, batch.expectedEnd(), stored, batch.anyFirstSequence()), repeated);
+                new NewBatch(batch.partition(), left, batch.expectedEnd(), stored, batch.anyFirstSequence())
+                        .measured(batch.timestamps()),
+                repeated);
     }
 
     private long first(Id id, int index, MessageIds ids, SeenIds seen, long now) {

@@ -45,6 +45,7 @@ public final class EntryValidation {
                 && partition.getLastStableOffset() >= 0
                 && partition.getLastStableOffset() <= partition.getLogEnd()
                 && partition.getLeaderEpoch() >= -1
+                && TimeOrderEntries.order(partition.getTimeOrder()).isValid()
                 && (!partition.hasWriteState() || hasValidWriteState(partition));
     }
 

@@ -41,6 +41,9 @@ final class PartitionEntries {
         if (!partition.write().isInitial()) {
             entry.setWriteState(writeState(rows, partition));
         }
+        if (partition.times() != null) {
+            entry.setTimeOrder(TimeOrderEntries.entry(partition.times()));
+        }
         return SnapshotEntry.newBuilder().setPartition(entry).build();
     }
 

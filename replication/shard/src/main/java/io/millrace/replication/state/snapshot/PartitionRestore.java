@@ -106,7 +106,8 @@ final class PartitionRestore {
                 RollingChecksum.START,
                 entry.getLogEnd(),
                 new Partition.MarkerBounds(entry.getMarkersStart(), entry.getMarkersEnd(), entry.getAbortedEnd()),
-                entry.hasWriteState() ? writeState(entry.getWriteState()) : WriteState.INITIAL);
+                entry.hasWriteState() ? writeState(entry.getWriteState()) : WriteState.INITIAL,
+                entry.hasTimeOrder() ? TimeOrderEntries.order(entry.getTimeOrder()) : null);
     }
 
     private static WriteState writeState(SnapshotEntry.WriteState entry) {

@@ -358,7 +358,8 @@ class ShardExportTest {
                 1,
                 0,
                 new Partition.MarkerBounds(abortedEnd - 1, abortedEnd, abortedEnd),
-                WriteState.INITIAL);
+                WriteState.INITIAL,
+                null);
     }
 
     private static PartitionId partition(int number) {

@@ -1,0 +1,58 @@
+package io.millrace.replication.read;
+
+import io.millrace.replication.TimeBounds;
+import io.millrace.replication.state.Partition;
+import io.millrace.replication.state.TimeOrder;
+import io.millrace.storage.Rows;
+import io.millrace.storage.index.ExtentRow;
+import io.millrace.storage.index.ExtentRows;
+
+/**
+ * Finds the bounds of a time in the index, without reading a record.
+ *
+ * @param partition as readers see it, so its log start can be above expired extents that are still stored
+ * @param first the offset of the first record at or after the time, or else the log end
+ */
+record TimeSearch(Rows rows, Partition partition, long millis, long first) {
+    TimeBounds bounds() {
+        return new TimeBounds(olderEnd(), partition.logStart() > 0 && hasDeleted());
+    }
+
+    /** An older record after the first one is late, so it is in one of the steps. */
+    private long olderEnd() {
+        TimeOrder times = partition.times();
+        if (times == null) {
+            return partition.logEnd();
+        }
+        long end = first;
+        for (TimeOrder.Step step : times.steps()) {
+            long maximum = step.maximumAfter(millis);
+            ExtentRow last = maximum == Long.MAX_VALUE
+                    ? null
+                    : ExtentRows.atTime(rows, partition.handle(), partition.logStart(), step.end(), maximum);
+            end = Math.max(end, last == null ? step.end() : Math.min(step.end(), last.lastOffset() + 1));
+        }
+        return end;
+    }
+
+    private boolean hasDeleted() {
+        long start = partition.logStart();
+        ExtentRow expired = ExtentRows.last(rows, partition.handle(), start - 1);
+        if (expired != null && expired.lastOffset() < start) {
+            return expired.maxTimestamp() >= millis;
+        }
+        TimeOrder times = partition.times();
+        if (times != null && (times.coversAllDeleted() || times.highestDeleted() >= millis)) {
+            return times.highestDeleted() >= millis;
+        }
+        // The deleted timestamps are unknown. They count as earlier if the oldest retained record is earlier too,
+        // unless
+        // a running maximum has reached the time without a retained record.
+        ExtentRow oldest = ExtentRows.locate(rows, partition.handle(), start);
+        if (oldest == null) {
+            return partition.write().isMirror() || partition.maxTimestamp() >= millis;
+        }
+        return first <= Math.max(start, oldest.baseOffset())
+                || (oldest.maxTimestamp() >= millis && first > oldest.lastOffset());
+    }
+}
